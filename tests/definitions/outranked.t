@@ -218,4 +218,20 @@ counts=$(grep -c queue_totals heads)
 run "$lilyq" sync --yes "${relayed[@]}"
 is "$status $(grep -c queue_totals heads)" "0 $counts" 'only the first check counts for the warning'
 
+new_vhost
+{ queue work && queue idle; } >lilyq.ini
+on_broker apply "${retention[@]}" 1d
+{ queue work && printf '[broker]\nforget = idle\n'; } >lilyq.ini
+on_broker apply "${retention[@]}" 1d
+on_broker apply --dry-run "${retention[@]}" 1d
+exits 0 'one apply takes the retention from a forgotten classic DLQ'
+
+new_vhost
+{ queue work && queue idle; } >lilyq.ini
+on_broker apply "${retention[@]}" 1d
+contents | jq '{exchanges: [], queues: [.queues[] | select(.name == "idle.dlq.v2")]}' >d.json
+queue work >lilyq.ini
+on_broker apply "${retention[@]}" 1d d.json
+is "$status $(api GET "policies/$vhost" | grep -c idle)" '0 0' 'and from a classic DLQ that is now in definitions'
+
 done_testing

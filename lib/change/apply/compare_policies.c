@@ -135,6 +135,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
     if (wants && lq_has_v2_part(plan)) {
         struct lq_policy_wants learnt = *wants;
 
+        learnt.files = lq_whole(plan);
         learnt.broker = lq_version_of(live->version);
         status = lq_own_policies_for(job->topology, &learnt, &future,
                                      job->diags, &own);

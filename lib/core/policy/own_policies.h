@@ -32,6 +32,7 @@ struct lq_policy_wants {
     size_t retained_count;
     struct lq_array retained_classic; /* the same: struct lq_queue, of DLQs */
     bool keeps_listed;                /* see lq_own_policies_for() */
+    const struct lq_topology *files;  /* for that: entries and definitions */
 };
 
 /*

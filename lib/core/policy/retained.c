@@ -88,7 +88,8 @@ lq_policy_of_listed(const struct lq_policies *policies,
 
     if (!is_own(policy, policy_name) ||
         lq_owner_lists(live, plan->owner, LQ_LINE_RETIRED, queue) ||
-        lq_queue_removal(plan, LQ_RETIRE, live->vhost, queue)) {
+        lq_queue_removal(plan, LQ_RETIRE, live->vhost, queue) ||
+        lq_queue_removal(plan, LQ_FORGET, live->vhost, queue)) {
         return NULL;
     }
     return policy;
@@ -110,7 +111,11 @@ static void add_listed(const struct lq_own *names,
         lq_owner_list_of(live, names->plan->owner);
     const char *const classic =
         lq_policy_name(arena, wants->name, LQ_POLICY_DLQ_CLASSIC, 0);
+    struct lq_map planned = {.arena = arena};
 
+    for (size_t i = 0; list && i < wants->files->queue_count; ++i) {
+        lq_map_keep(&planned, wants->files->queues[i].name, wants->files);
+    }
     for (size_t i = 0; list && i < list->lines.items.count; ++i) {
         const char *const line = lq_line_at(&list->lines, i);
         struct lq_queue retained;
@@ -121,7 +126,7 @@ static void add_listed(const struct lq_own *names,
         const char *const name =
             lq_percent_decoded(line + strlen(prefix), arena);
 
-        if (lq_own_binding_to(names, name) ||
+        if (lq_map_get(&planned, name) || lq_own_binding_to(names, name) ||
             !(is_unlisted(names, name, &retained) ||
               has_left(names, live, name, &retained))) {
             continue;

@@ -27,8 +27,8 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
 
 /*
  * The policy of the entries that names a queue of the owner's list, whether or
- * not the queue exists; NULL if there is none, or the queue is retired.
- * `policy_name` is the `name` of struct lq_policy_wants.
+ * not the queue exists; NULL if there is none, or the queue is retired or
+ * forgotten. `policy_name` is the `name` of struct lq_policy_wants.
  */
 const struct lq_live_policy *
 lq_policy_of_listed(const struct lq_policies *policies,
