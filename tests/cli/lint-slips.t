@@ -26,6 +26,7 @@ words='def route: .policies[0]; def delay: .policies[1]; def keep: .policies[2];
     def add(pattern; priority; keys): .policies += [{vhost: "/", name: "p\(.policies | length)",
         pattern: pattern, priority: priority, definition: keys}];
     def other(pattern; priority): add(pattern; priority; {"queue-version": 2});
+    def bind(source; key; to): .bindings[0] + {source: source, routing_key: key, destination: to};
     def neutral: walk(if type == "string" then gsub("work.wait"; "yard") else . end);'
 
 # findings FILE: each finding as the first letter of its severity and its number, as in "e47".
@@ -58,6 +59,7 @@ e59 add("wait"; 0; {"message-ttl": 100}) | del(delay.definition."message-ttl")
 n56 add("wait"; 0; delay.definition + {"message-ttl": 200})
 # Beyond the winners that are judged, no harm is certain.
 w47,w59 reduce range(40) as $i (.; add("^work$"; 0; {"max-length": $i})) | del(.bindings[1])
+w59,w59 add("events"; 0; keep.definition + {"max-length": 5}) | other("events"; 0)
 # LQ070: alternate exchanges.
 w70 keep.definition."alternate-exchange" = "gone"
 w70 .exchanges[0].arguments."alternate-exchange" = "gone"
@@ -71,6 +73,8 @@ n70 del(.bindings, route, delay)
 - .exchanges[2].type = "headers"
 - keep.definition."alternate-exchange" = "gone" | .bindings[0].routing_key = "#"
 - keep.pattern = ".*" | keep."apply-to" = "exchanges"
+- del(.bindings[2]) | .bindings[0].source = "amq.fanout" | .bindings[0].routing_key = "" | .bindings += [bind("events"; "#"; "amq.fanout") + {destination_type: "exchange"}] | del(.exchanges[2])
+n70,w70 .exchanges[2].type = "direct" | .bindings[2].routing_key = "wait" | keep.pattern = "events|retry"
 # LQ071 and LQ072: the way back.
 w71 .bindings[1].destination = "work"
 w71 delay.definition."message-ttl" = 0
@@ -80,6 +84,10 @@ n72 del(delay.definition."message-ttl") | neutral
 n72 del(delay)
 n72 delay.definition."dead-letter-routing-key" = "unknown"
 n57 del(route)
+n57 .bindings += [bind("retry"; "unknown"; "work.wait")]
+n72 .queues += [.queues[0] + {name: "unknown.retry"}] | delay.pattern = "wait|retry"
+n64 .bindings[1].destination = "work" | .exchanges[1] += {type: "x-delayed-message", arguments: {"x-delayed-type": "direct"}}
+w52 .queues[0].arguments = {"x-dead-letter-exchange": "rest"} | .policies = [] | add("^work$|unknown"; 0; {"message-ttl": 9, "dead-letter-exchange": "amq.direct"})
 e47,w52 delay.definition."dead-letter-routing-key" = "gone" | neutral
 # LQ073, and policies that others displace.
 n73 keep.pattern = "^evnets$"
@@ -97,6 +105,15 @@ n74 .exchanges[0].type = "direct"
 n74 .exchanges[0].type = "fanout"
 n74 .bindings[0] += {destination: "retry", destination_type: "exchange"}
 END
+
+# The delay queue keeps the key, and only one winner's key leads back.
+for order in . reverse; do
+    jq "$words"' .exchanges[1].type = "fanout" | .bindings[1].routing_key = "" |
+        del(delay.definition."dead-letter-routing-key") |
+        add("^work$"; 0; route.definition + {"dead-letter-routing-key": "work"}) |
+        .policies |= '$order right.json >slip.json
+    like "$(findings slip.json)" '^(w47,)?w47$' "a loss after the delay is a warning, in the order $order"
+done
 
 jq "$words"' add("^work$"; 0; {"dead-letter-exchange": "gone"})' right.json >tie.json
 run "$lilyq" plan --fail-on error tie.json

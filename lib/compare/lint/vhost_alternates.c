@@ -7,15 +7,23 @@
 /* So many bindings of an alternate exchange are compared. */
 #define TRIED_MAX 16
 
-/* Whether an exchange has a binding of its own for all of these keys. */
+/* Whether an exchange routes all of these keys without its alternate exchange.
+ */
 static bool routes_itself(struct lq_router *router, const char *exchange,
                           struct lq_routing_key key)
 {
     const struct lq_routing routing = lq_router_route(router, exchange, key);
+    const char *const alternate = lq_router_alternate(router, exchange);
+    bool passes_alternate = false;
 
+    for (size_t i = 0; alternate && lq_router_passed(router, i); ++i) {
+        passes_alternate |=
+            lq_str_equal(lq_router_passed(router, i), alternate);
+    }
     for (size_t i = 0; i < routing.count; ++i) {
         if (routing.items[i].certain && routing.items[i].binding &&
-            lq_str_equal(routing.items[i].binding->source, exchange)) {
+            (!passes_alternate ||
+             lq_str_equal(routing.items[i].binding->source, exchange))) {
             return true;
         }
     }
@@ -40,12 +48,13 @@ static bool may_catch_some(const struct lq_queue_graph *graph,
 {
     struct lq_routing_key keys[TRIED_MAX];
     size_t count = 0;
+    size_t tried = 0;
 
     for (size_t i = 0; i < routing.count; ++i) {
         for (const struct lq_live_binding *binding =
                  lq_live_bindings_to(graph->live, routing.items[i].queue->name);
              binding; binding = binding->next) {
-            if (count == TRIED_MAX) {
+            if (tried++ == TRIED_MAX) {
                 return true;
             }
             keys[count] = lq_binding_keys(graph->router, binding);
@@ -61,8 +70,8 @@ static bool may_catch_some(const struct lq_queue_graph *graph,
     return false;
 }
 
-/* Reports an alternate exchange that drops messages, and returns whether it
- * has. */
+/* Reports an alternate exchange that drops messages. False: it has no warning.
+ */
 static bool check_alternate(struct lq_vhost_lint *lint, const char *exchange,
                             struct lq_setting alternate)
 {
@@ -85,6 +94,10 @@ static bool check_alternate(struct lq_vhost_lint *lint, const char *exchange,
         return false;
     }
     may_be_meant |= lq_vhost_is_left_open(lint, alternate.text);
+    if (may_be_meant && lq_map_get(&lint->faulty_exchanges, alternate.text)) {
+        return false;
+    }
+    lq_map_keep(&lint->faulty_exchanges, alternate.text, exchange);
 
     const struct lq_exchange *const planned =
         lq_vhost_planned_exchange(lint, exchange);
@@ -99,7 +112,7 @@ static bool check_alternate(struct lq_vhost_lint *lint, const char *exchange,
                                                alternate.policy->name)
                                    : "",
                   why, may_be_meant ? "may be" : "is"));
-    return true;
+    return !may_be_meant;
 }
 
 void lq_vhost_check_alternates(struct lq_vhost_lint *lint)
@@ -126,7 +139,6 @@ void lq_vhost_check_alternates(struct lq_vhost_lint *lint)
                   lq_str_equal(alternate.text, exchange->name)) &&
                 check_alternate(lint, exchange->name, alternate)) {
                 lq_map_keep(&reported, alternate.text, exchange);
-                lq_map_keep(&lint->faulty_exchanges, alternate.text, exchange);
             }
         }
     }

@@ -57,7 +57,10 @@ static void check_way_back(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node,
                            const struct lq_walk *walk)
 {
-    bool is_delayed = false;
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(lint->graph->live, node->exchange);
+    bool is_delayed =
+        exchange && lq_str_equal_or_null(exchange->type, "x-delayed-message");
 
     for (const struct lq_hop *hop = walk->closing; hop->previous;
          hop = hop->previous) {
@@ -112,6 +115,31 @@ static void check_way_out(struct lq_vhost_lint *lint,
     }
 }
 
+/* Checks that a queue such as "orders.retry" expires into "orders". */
+static void check_named_return(struct lq_vhost_lint *lint,
+                               const struct lq_queue_node *node)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+    const struct lq_queue_node *const target = node->out->to;
+    const char *const name = node->queue->name;
+    bool is_other = (target->hints & LQ_HINT_DLQ) != 0;
+
+    if (target->purpose == LQ_PURPOSE_WAITING ||
+        lq_has_prefix(name, target->queue->name)) {
+        return;
+    }
+    for (size_t i = 1; name[i] && !is_other; ++i) {
+        is_other = strchr("._-:/", name[i]) &&
+                   lq_graph_node(graph, lq_strndup(graph->arena, name, i));
+    }
+    if (is_other) {
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_NEVER_RETURNS, LILYQ_SEVERITY_NOTE,
+            "retries that expire here go to '%s' instead of returning",
+            target->queue->name);
+    }
+}
+
 bool lq_vhost_retries_alone(const struct lq_queue_node *node)
 {
     const struct lq_queue_edge *const out = node->out;
@@ -135,12 +163,8 @@ void lq_vhost_check_delay(struct lq_vhost_lint *lint,
         check_without_ttl(lint, node);
     }
     if (node->ttl >= 0 && node->hints == LQ_HINT_RETRY &&
-        !has_consumers(node) && node->out && !node->out->next_out &&
-        (node->out->to->hints & LQ_HINT_DLQ)) {
-        lq_vhost_report_as(
-            lint, node, LQ_LINT_NEVER_RETURNS, LILYQ_SEVERITY_NOTE,
-            "retries that expire here go to the dead-letter queue '%s'",
-            node->out->to->queue->name);
+        !has_consumers(node) && node->out && !node->out->next_out) {
+        check_named_return(lint, node);
     }
     if (node->purpose != LQ_PURPOSE_WORK || lq_vhost_retries_alone(node)) {
         return;

@@ -6,6 +6,7 @@
 
 #include "compare/lint/spelling.h"
 #include "core/base/text.h"
+#include "core/routing/keys.h"
 
 #include <string.h>
 
@@ -249,6 +250,27 @@ static void check_served(struct lq_vhost_lint *lint,
     }
 }
 
+/* Checks a queue that is bound once for each queue whose dead letters it takes.
+ */
+static void check_keys_fed(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    const struct lq_live_binding *binding = node->bindings;
+
+    for (size_t i = 0; binding && i < EDGES_MAX; ++i, binding = binding->next) {
+        if (binding != node->in->binding && !node->in->key.is_pattern &&
+            lq_str_equal(binding->source, node->in->from->exchange) &&
+            !lq_binding_keys(lint->graph->router, binding).is_pattern &&
+            !lq_binding_has_sender(lint->graph, binding)) {
+            lq_vhost_report_as(lint, node, LQ_LINT_DLQ_UNFED,
+                               LILYQ_SEVERITY_NOTE,
+                               "it is bound to '%s' with key '%s', but no "
+                               "queue dead-letters with that key",
+                               binding->source, binding->routing_key);
+        }
+    }
+}
+
 static void check_all_fed(struct lq_vhost_lint *lint)
 {
     const struct lq_queue_graph *const graph = lint->graph;
@@ -269,6 +291,9 @@ static void check_all_fed(struct lq_vhost_lint *lint)
         }
         if (any_drops && lint->input && !node->in) {
             check_served(lint, node);
+        } else if (any_drops && lint->input &&
+                   node->purpose != LQ_PURPOSE_WORK) {
+            check_keys_fed(lint, node);
         }
     }
 }

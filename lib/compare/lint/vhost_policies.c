@@ -7,7 +7,7 @@
 #define ALTERNATE "alternate-exchange"
 
 /* A policy or operator policy, and what the objects have shown of it. */
-struct policy_use {
+struct checked_policy {
     const struct lq_live_policy *policy;
     struct lq_regex *pattern;
     bool sets_route; /* a dead-letter exchange */
@@ -28,7 +28,7 @@ static bool sets(const struct lq_live_policy *policy, const char *key)
  * Notes what becomes of a policy on an object that its pattern matches. Returns
  * whether the policy that `winner` shows outranks it there.
  */
-static bool note_match(const struct lq_live *live, struct policy_use *use,
+static bool note_match(const struct lq_live *live, struct checked_policy *use,
                        enum lq_target target, const char *name,
                        const struct lq_winner *winner)
 {
@@ -53,7 +53,7 @@ static bool note_match(const struct lq_live *live, struct policy_use *use,
 }
 
 /* What a queue lacks, needs, and would get from a policy; or NULL. */
-static const char *lacked_setting(const struct policy_use *use,
+static const char *lacked_setting(const struct checked_policy *use,
                                   const struct lq_queue_node *node)
 {
     /* without its policy, a waiting queue looks like a dead-letter queue */
@@ -64,13 +64,13 @@ static const char *lacked_setting(const struct policy_use *use,
         (node->purpose != LQ_PURPOSE_DLQ || (waits && use->sets_ttl))) {
         return "dead-letter exchange";
     }
-    return use->sets_ttl && node->ttl < 0 && node->exchange && waits
+    return use->sets_ttl && node->ttl < 0 && node->purpose == LQ_PURPOSE_WAITING
                ? "message TTL"
                : NULL;
 }
 
 /* Reports a queue that a policy is for, but is not applied to. */
-static void check_queue(struct lq_vhost_lint *lint, struct policy_use *use,
+static void check_queue(struct lq_vhost_lint *lint, struct checked_policy *use,
                         const struct lq_queue_node *node, bool of_operator)
 {
     const struct lq_live *const live = lint->graph->live;
@@ -120,11 +120,33 @@ static void check_queue(struct lq_vhost_lint *lint, struct policy_use *use,
     }
 }
 
+/* A policy that may win on an exchange, and sets no alternate exchange; or
+ * NULL. */
+static const struct lq_live_policy *
+winner_without_alternate(const struct lq_queue_graph *graph,
+                         const char *exchange)
+{
+    const struct lq_array winners = lq_policies_first_possible(
+        &graph->policies.policies, LQ_TARGET_EXCHANGE, exchange,
+        LQ_LINT_WINNERS_MAX, graph->arena);
+
+    for (size_t i = 0; i < winners.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_array_pointer(&winners, i);
+
+        if (policy && !sets(policy, ALTERNATE)) {
+            return policy;
+        }
+    }
+    return NULL;
+}
+
 /*
  * Reports an exchange on which another policy displaces the alternate exchange
  * of a policy, or may.
  */
-static void check_exchange(struct lq_vhost_lint *lint, struct policy_use *use,
+static void check_exchange(struct lq_vhost_lint *lint,
+                           struct checked_policy *use,
                            const struct lq_live_exchange *exchange,
                            const struct lq_winner *winner)
 {
@@ -138,9 +160,9 @@ static void check_exchange(struct lq_vhost_lint *lint, struct policy_use *use,
     const bool is_outranked =
         note_match(graph->live, use, LQ_TARGET_EXCHANGE, name, winner);
     const struct lq_live_policy *const other =
-        winner->policy == use->policy ? winner->rival : winner->policy;
+        use->sets_alternate ? winner_without_alternate(graph, name) : NULL;
 
-    if (!use->sets_alternate || !other || sets(other, ALTERNATE) ||
+    if (!other ||
         lq_policy_applies(graph->live, use->policy, LQ_TARGET_EXCHANGE) !=
             LQ_MATCH_YES ||
         lq_live_argument(&exchange->arguments, ALTERNATE) ||
@@ -162,7 +184,7 @@ static void check_exchange(struct lq_vhost_lint *lint, struct policy_use *use,
 }
 
 static void report_unused(struct lq_vhost_lint *lint,
-                          const struct policy_use *use,
+                          const struct checked_policy *use,
                           const struct lq_policy *planned, bool of_operator)
 {
     struct lq_arena *const arena = lint->graph->arena;
@@ -196,7 +218,7 @@ static void check_policies(struct lq_vhost_lint *lint, bool of_operator,
     const struct lq_ready_policies *const ready =
         of_operator ? &graph->policies.operator_policies
                     : &graph->policies.policies;
-    struct policy_use *const uses =
+    struct checked_policy *const uses =
         lq_alloc_array(graph->arena, ready->count, sizeof(*uses));
     const size_t *found = NULL;
 
@@ -206,7 +228,7 @@ static void check_policies(struct lq_vhost_lint *lint, bool of_operator,
     for (size_t i = 0; i < ready->count; ++i) {
         const struct lq_live_policy *const policy = ready->items[i].policy;
 
-        uses[i] = (struct policy_use){
+        uses[i] = (struct checked_policy){
             .policy = policy,
             .pattern = ready->items[i].pattern,
             .sets_route = sets(policy, "dead-letter-exchange"),

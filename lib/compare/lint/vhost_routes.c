@@ -109,7 +109,9 @@ static bool inherits_exchange(const struct lq_queue_node *node)
     for (const struct lq_queue_edge *edge = node->in; edge;
          edge = edge->next_in) {
         if (edge->from != node &&
-            lq_str_equal_or_null(edge->from->exchange, node->exchange)) {
+            (edge->from->facts.in_force.policy.policy ==
+                 node->facts.in_force.policy.policy ||
+             lq_str_equal_or_null(edge->from->exchange, node->exchange))) {
             return true;
         }
     }
@@ -152,6 +154,25 @@ bool lq_vhost_is_left_open(const struct lq_vhost_lint *lint,
     return true;
 }
 
+/* Whether the unroutable key arrives only if one policy wins a tie elsewhere.
+ */
+static bool has_key_from_tie(const struct lq_queue_node *node)
+{
+    bool is_from_tie = false;
+
+    for (const struct lq_queue_edge *edge = node->in; edge && !node->key;
+         edge = edge->next_in) {
+        if (lq_str_equal(edge->key.text, node->worst_key.text)) {
+            if (!edge->from->facts.in_force.policy.rival ||
+                lq_vhost_is_known(edge->from)) {
+                return false;
+            }
+            is_from_tie = true;
+        }
+    }
+    return is_from_tie;
+}
+
 static void check_routed(struct lq_vhost_lint *lint,
                          const struct lq_queue_node *node)
 {
@@ -167,12 +188,16 @@ static void check_routed(struct lq_vhost_lint *lint,
     if (node->routed == LQ_MATCH_NO && !is_open &&
         !may_return_by_cc(graph, node)) {
         lq_map_keep(&lint->faulty_exchanges, node->exchange, node);
-        lq_vhost_report(lint, node, LQ_LINT_UNROUTABLE, "%s %s: %s",
-                        node->purpose == LQ_PURPOSE_WAITING ? "delayed messages"
-                                                            : "dead letters",
-                        lq_vhost_at_least_once(node) ? "cannot leave the queue"
-                                                     : "are lost",
-                        why_unroutable(lint, node));
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_UNROUTABLE,
+            has_key_from_tie(node) ? LILYQ_SEVERITY_WARNING
+                                   : LILYQ_SEVERITY_ERROR,
+            "%s %s: %s",
+            node->purpose == LQ_PURPOSE_WAITING ? "delayed messages"
+                                                : "dead letters",
+            lq_vhost_at_least_once(node) ? "cannot leave the queue"
+                                         : "are lost",
+            why_unroutable(lint, node));
     } else {
         lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
                         "it is unknown whether %s routes all dead letters: %s",

@@ -223,6 +223,28 @@ static void report_finding(struct lq_vhost_lint *lint, const struct lq_tie *tie,
                                          : "");
 }
 
+/* The checks of a waiting queue see only the keys of the first winner. */
+static void check_after_delay(struct lq_vhost_lint *lint,
+                              const struct lq_queue_node *node)
+{
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        const struct lq_queue_node *const waiting = edge->to;
+
+        if (edge->certain && waiting->purpose == LQ_PURPOSE_WAITING &&
+            waiting->exchange && !waiting->key && lq_vhost_is_known(waiting) &&
+            !lq_vhost_is_left_open(lint, waiting->exchange) &&
+            lq_router_route(lint->graph->router, waiting->exchange, edge->key)
+                    .routed == LQ_MATCH_NO) {
+            lq_vhost_report(lint, node, LQ_LINT_UNROUTABLE,
+                            "dead letters with key '%s' reach no queue after "
+                            "their delay in '%s'",
+                            edge->key.text, waiting->queue->name);
+            return;
+        }
+    }
+}
+
 static void check_tie(struct lq_vhost_lint *lint, struct lq_queue_node *node,
                       struct lq_tie *tie)
 {
@@ -234,6 +256,9 @@ static void check_tie(struct lq_vhost_lint *lint, struct lq_queue_node *node,
     for (; tie->current < tie->winners.count; ++tie->current) {
         lq_node_put_in_force(lint->graph, node, winner_at(tie, tie->current));
         check_winner(lint, node);
+        if (!lq_vhost_is_known(&former)) {
+            check_after_delay(lint, node);
+        }
         is_certain &= tie->is_harmful;
         is_any_harmful |= tie->is_harmful;
         *node = former;
