@@ -47,6 +47,14 @@ def policies(size: int, new: bool) -> dict:
                            for i in range(0, size // 4, 1 + new)])
 
 
+def ties(size: int, _new: bool) -> dict:
+    """On every queue, the policy with its dead-letter route ties with a general policy."""
+    route = {"dead-letter-exchange": "", "dead-letter-routing-key": "dead"}
+    return bound([queue("dead"), *(queue(f"jobs.{i}") for i in range(size))],
+                 policies=[policy("general", ".*", {"max-length": 9}),
+                           *(policy(f"jobs{i}", rf"^jobs\.{i}$", route) for i in range(size))])
+
+
 def routes(size: int, new: bool) -> dict:
     """Every queue gets a type that ignores the policy with its dead-letter routing key."""
     queue_type = "quorum" if new else "classic"
@@ -128,7 +136,8 @@ def references(bench: Bench) -> None:
             ("diff, half of the policies deleted", policies, diff),
             ("diff, a dead-letter route that a policy sets", routes, diff),
             ("diff, a virtual host for each queue", vhosts, "diff --against {0} {1}"),
-            ("lint, a policy for every four queues", policies, "lint {0}")):
+            ("lint, a policy for every four queues", policies, "lint {0}"),
+            ("lint, a tie of policies on every queue", ties, "lint {0}")):
         runs = []
         for size in largest, largest // 10:
             files = f"old-{size}.json", f"new-{size}.json"
