@@ -6,11 +6,6 @@
 
 #include <string.h>
 
-static bool has_consumers(const struct lq_queue_node *node)
-{
-    return node->queue->consumed || node->queue->consumers > 0;
-}
-
 /* Checks a queue without a TTL whose name says that messages wait there. */
 static void check_without_ttl(struct lq_vhost_lint *lint,
                               const struct lq_queue_node *node)
@@ -65,7 +60,7 @@ static void check_way_back(struct lq_vhost_lint *lint,
     for (const struct lq_hop *hop = walk->closing; hop->previous;
          hop = hop->previous) {
         is_delayed |= hop->node->ttl != 0;
-        if (hop->node->ttl < 0 && !has_consumers(hop->node) &&
+        if (hop->node->ttl < 0 && !lq_node_is_consumed(hop->node) &&
             seems_to_serve(hop->node, node)) {
             lq_vhost_report_as(
                 lint, hop->node, LQ_LINT_NEVER_RETURNS, LILYQ_SEVERITY_NOTE,
@@ -159,11 +154,11 @@ void lq_vhost_check_delay(struct lq_vhost_lint *lint,
     const char *last = NULL; /* the key of the last walk */
 
     if (node->ttl < 0 && (node->hints & (LQ_HINT_RETRY | LQ_HINT_DELAY)) &&
-        !(node->hints & LQ_HINT_DEAD) && !has_consumers(node)) {
+        !(node->hints & LQ_HINT_DEAD) && !lq_node_is_consumed(node)) {
         check_without_ttl(lint, node);
     }
     if (node->ttl >= 0 && node->hints == LQ_HINT_RETRY &&
-        !has_consumers(node) && node->out && !node->out->next_out) {
+        !lq_node_is_consumed(node) && node->out && !node->out->next_out) {
         check_named_return(lint, node);
     }
     if (node->purpose != LQ_PURPOSE_WORK || lq_vhost_retries_alone(node)) {

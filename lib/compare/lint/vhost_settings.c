@@ -365,7 +365,7 @@ static void check_waiting(struct lq_vhost_lint *lint,
                         "messages leave before their delay ends",
                         lq_vhost_setting(lint, node, limit));
     }
-    if (node->queue->consumed || node->queue->consumers > 0) {
+    if (lq_node_is_consumed(node)) {
         lq_vhost_report(lint, node, LQ_LINT_WAITING_CONSUMED,
                         "this waiting queue has consumers, which get its "
                         "messages before their delay ends");

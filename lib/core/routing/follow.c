@@ -84,7 +84,7 @@ static enum lq_certainty keeps_messages(const struct lq_live *live,
     const bool auto_delete = queue->auto_delete == LQ_LIVE_YES;
 
     if (lq_is_connection_queue(live, queue->name) ||
-        (auto_delete && (queue->consumed || queue->consumers > 0))) {
+        (auto_delete && lq_node_is_consumed(node))) {
         return LQ_NEVER;
     }
     return (!node->exchange &&

@@ -96,6 +96,12 @@ bool lq_has_same_route(const struct lq_queue_node *a,
 
 bool lq_queue_is(const struct lq_queue_node *node, const char *type);
 
+/* Whether the source shows consumers on a queue; a file never does. */
+static inline bool lq_node_is_consumed(const struct lq_queue_node *node)
+{
+    return node->queue->consumed || node->queue->consumers > 0;
+}
+
 /* Short for the text and the number of lq_setting_of(). */
 static inline const char *lq_queue_text(const struct lq_queue_node *node,
                                         const char *argument)

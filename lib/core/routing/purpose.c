@@ -39,8 +39,7 @@ static bool is_unnamed_delay(const struct lq_queue_edge *edge)
     const struct lq_queue_node *const source = edge->from;
     const struct lq_queue_node *end = edge->to;
 
-    if (source->hints || end->hints || source->queue->consumed ||
-        source->queue->consumers > 0) {
+    if (source->hints || end->hints || lq_node_is_consumed(source)) {
         return false;
     }
     if (leads_to(end, source)) {
@@ -168,8 +167,7 @@ bool lq_may_be_consumed(const struct lq_queue_node *node)
     uint64_t delay = 0;
 
     return node->purpose != LQ_PURPOSE_WAITING || node->ttl < 0 ||
-           node->queue->consumed || node->queue->consumers > 0 ||
-           passes_marks_on(node) ||
+           lq_node_is_consumed(node) || passes_marks_on(node) ||
            !(returns_messages(node) || (node->hints & LQ_HINT_LEVEL) ||
              lq_name_is_bucket(node->queue->name, &length, &delay));
 }
