@@ -103,11 +103,19 @@ on_broker sync --yes --owns-vhost --only one new.ini
 is "$status $(contents | jq 'any(.queues[]; .name == "two")')" '0 true' \
     'they end it, and leave the entry that shares the exchange'
 
+# sync_with_stale_report STREAM FILE: the first report of the stream is from when it was empty
+sync_with_stale_report() {
+    run_relay "$BROKER_API_PORT" stale "/api/queues/$vhost/$1" '{"messages": 0, "segments": 1}'
+    run "$lilyq" sync --yes --url "$url" --management-url "http://127.0.0.1:$peer_port" "$2"
+}
+
 # the retention of a stream
 deploy '.queues += [{name: "log", arguments: {"x-queue-type": "stream"}},
     {name: "cut", arguments: {"x-queue-type": "stream", "x-stream-max-segment-size-bytes": 10}}]'
 pika 'for queue in ["log", "cut"] * 5: channel.basic_publish("", queue, "ten bytes.")'
 jq "$(policy week '^cut$' 0 '"max-age": "7D"')" before.json >d.json
+sync_with_stale_report cut d.json
+like "$status $err" '^4 .*whole segments' 'a report from before the messages proves no single segment'
 on_broker sync --yes d.json
 like "$status $err" "^4 .*may drop messages from queue 'cut'.*whole segments" \
     'a retention is refused for a stream with closed segments'
@@ -115,7 +123,7 @@ unlike "$err" 'consumed|wait' 'without advice to consume or wait'
 on_broker sync --yes --expect "$(sed -n "s/.*'--expect \([0-9]*\)'.*/\1/p" <<<"$err")" d.json
 exits 0 'the advised option sets it'
 jq "$(policy second '^log$' 0 '"max-age": "1s"')" d.json >second.json
-on_broker sync --yes second.json
+sync_with_stale_report log second.json
 if [[ $(api GET "queues/$vhost/log" | jq .segments) == 1 ]]; then
     is "$status $(api GET "queues/$vhost/log" | jq .messages)" '0 5' 'the only segment loses nothing'
 else

@@ -158,6 +158,19 @@ class Unavailable(Record, FirstRefused):
     """unavailable: records, and the first health check gets a 503."""
 
 
+class Stale(Link):
+    """stale PATH BODY: the first GET of the path on a connection gets that body."""
+
+    def __init__(self, path, body):
+        self.request, self.body = f"GET {path} ".encode(), body.encode()
+
+    def forward(self, side, data):
+        if side == CLIENT and self.body and data.startswith(self.request):
+            head = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(self.body)
+            side, data, self.body = SERVER, head + self.body, None
+        super().forward(side, data)
+
+
 class Delay(Link):
     """delay MILLIS: every byte arrives so much later, in both directions."""
 
@@ -344,7 +357,7 @@ class HttpProxy(Link):
 
 MODES = {"record": Record, "foreign": Foreign, "unavailable": Unavailable, "decoding": Decoding,
          "delay": Delay, "throttle": Throttle, "gate": Gate, "faults": Faults,
-         "heads": Heads, "skipping": Skipping, "http-proxy": HttpProxy}
+         "heads": Heads, "skipping": Skipping, "stale": Stale, "http-proxy": HttpProxy}
 
 
 def main(port, mode="record", *arguments):

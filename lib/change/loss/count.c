@@ -139,9 +139,14 @@ static enum lq_status count_queues(struct loss_count *count)
     return status;
 }
 
-/* Older brokers do not report the segments of a stream. */
+/*
+ * Older brokers do not report the segments of a stream. The report may be older
+ * than the count of AMQP: then this sets `lacks`. It need only reach the first
+ * count, since it never catches up with a stream that grows.
+ */
 static enum lq_status count_segments(const struct loss_count *count,
-                                     const char *name, struct lq_waiting *out)
+                                     const char *name, struct lq_waiting *out,
+                                     bool *lacks)
 {
     struct lq_arena *const arena = count->change->arena;
     json_t *stream = NULL;
@@ -152,8 +157,17 @@ static enum lq_status count_segments(const struct loss_count *count,
                   lq_url_encode(arena, name)),
         LQ_JSON_IF_OK, &stream);
 
-    out->has_one_segment =
+    if (out->first_count == 0) {
+        out->first_count = out->messages;
+    }
+    const bool shows_one =
         json_integer_value(json_object_get(stream, "segments")) == 1;
+    const bool is_recent =
+        json_integer_value(json_object_get(stream, "messages")) >=
+        (json_int_t)out->first_count;
+
+    out->has_one_segment = shows_one && is_recent;
+    *lacks |= shows_one && !is_recent;
     return status;
 }
 
@@ -183,7 +197,7 @@ static enum lq_status take_statistics(const struct loss_count *count,
                 lq_counted(count->change->arena, waiting->messages, "message");
         }
         if (status == LQ_OK && waiting->messages > 0) {
-            status = count_segments(count, figures->name, waiting);
+            status = count_segments(count, figures->name, waiting, lacks);
         }
     } else if (figures->messages >= waiting->messages && figures->bytes > 0) {
         waiting->sized = true;

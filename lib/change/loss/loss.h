@@ -40,6 +40,7 @@ struct lq_waiting {
     const char *text; /* "7 messages (2 held)"; NULL: not counted yet */
     bool sized;       /* `bytes` is known */
     uint64_t bytes;
+    uint64_t first_count; /* of a stream: `messages` when it was first not 0 */
     bool has_one_segment; /* of a stream: no age limit drops that segment */
     bool is_read;         /* as far as the messages can be read */
     /* The run reads them before its first write, and judges again. Until then,
