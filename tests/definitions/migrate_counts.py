@@ -108,6 +108,36 @@ def finds_a_purge_of_the_temporary_queue(test):
     assert test.take() == list(range(30))
 
 
+def names_and_marks_a_rescue_file_before_its_next_step(test, emptied):
+    """A queue is purged, and lilyq is killed at its first deletion after it has noticed."""
+    def disturb(data):
+        if DELETE in data and any(test.file.parent.glob("lilyq-rescue-*")):
+            test.lilyq.process.kill()
+            raise ConnectionAbortedError
+        if emptied == TEMPORARY:
+            is_due = DELETE + b"\x04jobs" in data
+        else:
+            is_due = deletions and DECLARE + b"\x04jobs" in data and not test.vhost.ready(TEMPORARY)
+        if is_due and not purges:
+            purges.append(test.vhost.channel.queue_purge(emptied))
+        if DELETE + b"\x04jobs" in data:
+            deletions.append(data)
+
+    purges, deletions, new = [], [], definitions(queue("jobs", max_length=99))
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(30))
+    with relay.Relay(broker.setting("PORT"), relay.Watch, disturb) as proxy:
+        killed = run(test, new, "sync", "--yes", port=proxy.port, status=-signal.SIGKILL)
+    [file] = test.file.parent.glob("lilyq-rescue-*")
+    assert file.name in killed.stderr, killed
+    test.vhost.await_no_locks()
+    said = run(test, new, "sync", "--yes", status=3).stderr
+    assert file.name in run(test, new, "diff", status=3).stdout
+    test.lilyq.require(*shlex.split(re.search(r"run: lilyq (dlq restore .*)", said)[1]), "--yes")
+    run(test, new, "diff")
+    assert test.take() == list(range(30))
+
+
 def finds_a_binding_that_is_gone_at_the_end(test):
     run(test, definitions(queue("jobs")), "apply")
     result = migrate_with(test, definitions(queue("jobs", max_length=9)), (DELETE, TEMPORARY),
@@ -556,6 +586,7 @@ CASES = [
     (finds_what_a_policy_takes_from_the_temporary_queue,),
     *((keeps_a_catch_all_limit_from_the_temporary_queue, guarded) for guarded in (True, False)),
     (finds_a_purge_of_the_temporary_queue,),
+    *((names_and_marks_a_rescue_file_before_its_next_step, each) for each in (TEMPORARY, "jobs")),
     (finds_a_binding_that_is_gone_at_the_end,),
     (explains_messages_that_expire,),
     (rolls_back_a_long_backlog_that_does_not_fit,),

@@ -152,7 +152,7 @@ static enum lq_status delete_when_empty(const struct lq_stage *stage)
     }
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {
         if (stage->steps[i].replaced && lq_is_temporary(stage->steps[i].name)) {
-            lq_count_returned(stage->execution, &stage->steps[i]);
+            status = lq_count_returned(stage->execution, &stage->steps[i]);
         }
     }
     for (size_t i = 0; i < stage->count && status == LQ_OK;

@@ -576,25 +576,6 @@ static enum lq_status let_messages_move(struct lq_execution *execution,
                                                    &execution->duplicates));
 }
 
-/* Marks the rescue file of each queue that has lost messages. */
-static enum lq_status mark_losses(struct lq_session *session)
-{
-    enum lq_status status = LQ_OK;
-
-    for (size_t i = 0;
-         session->copy && i < session->copy->list.count && status == LQ_OK;
-         ++i) {
-        const struct lq_queue_copy *const copy =
-            lq_array_pointer(&session->copy->list, i);
-
-        if (copy->has_lost && copy->file.count > 0) {
-            status = lq_rescue_mark(session, copy->file.queue, copy->file.path,
-                                    true);
-        }
-    }
-    return status;
-}
-
 /* After the last step: counts the messages and consumers of the new queues. */
 static enum lq_status count_results(struct lq_execution *execution)
 {
@@ -649,7 +630,7 @@ enum lq_status lq_execute(struct lq_execution *execution)
         lq_worse(status, lq_hold_end(&execution->hold, execution->session));
     status = status == LQ_OK ? count_results(execution) : status;
     if (status != LQ_LOST) {
-        status = lq_worse(status, mark_losses(execution->session));
+        status = lq_worse(status, lq_private_copy_mark(execution->session));
     }
     execution->in_service = is_in_service(execution);
     return status == LQ_OK && execution->has_loss ? LQ_REFUSED : status;

@@ -604,7 +604,9 @@ enum lq_status lq_move_open_copy(struct lq_move *move)
 static enum lq_status close_copy(const struct lq_move *move,
                                  enum lq_status status)
 {
-    const bool complete = !move->copy || lq_queue_copy_close(move->copy);
+    const bool complete =
+        !move->copy ||
+        lq_queue_copy_close(move->execution->session, move->copy);
 
     return status == LQ_OK ? judge_copy(move, complete) : status;
 }

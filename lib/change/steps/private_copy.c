@@ -177,13 +177,34 @@ bool lq_queue_copy_save(struct lq_session *session, const char *queue)
         copy->is_needed = true;
         write_file(session->copy, copy);
     }
-    return copy && lq_queue_copy_close(copy) && !copy->has_gap;
+    return copy && lq_queue_copy_close(session, copy) && !copy->has_gap;
 }
 
-bool lq_queue_copy_close(struct lq_queue_copy *copy)
+bool lq_queue_copy_close(const struct lq_session *session,
+                         struct lq_queue_copy *copy)
 {
     lq_rescue_file_close(&copy->file, true);
+    lq_rescue_file_announce(&copy->file, session->hooks);
     return !copy->file.failed;
+}
+
+enum lq_status lq_private_copy_mark(struct lq_session *session)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0;
+         session->copy && i < session->copy->list.count && status == LQ_OK;
+         ++i) {
+        struct lq_queue_copy *const copy =
+            lq_array_pointer(&session->copy->list, i);
+
+        if (copy->needs_mark && copy->file.count > 0) {
+            status = lq_rescue_mark(session, copy->file.queue, copy->file.path,
+                                    true);
+            copy->needs_mark = status != LQ_OK;
+        }
+    }
+    return status;
 }
 
 void lq_private_copy_end(struct lq_private_copy *copy, const char *vhost,

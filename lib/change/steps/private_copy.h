@@ -22,7 +22,7 @@ struct lq_queue_copy {
         covers_temporary; /* it has all that was moved to the temporary queue */
     bool has_gap;         /* the spill had no room for a message */
     bool is_needed;       /* the queue lacks messages, or may */
-    bool has_lost;        /* a count has shown that, and has failed the run */
+    bool needs_mark; /* a count has shown a loss, which no mark tells yet */
 };
 
 /* Shared by a run and its rollback, as the `copy` of their sessions. */
@@ -71,8 +71,15 @@ bool lq_queue_copy_add(struct lq_private_copy *all, struct lq_queue_copy *copy,
 /* Writes the rescue file of a queue that lacks messages; false: not in full. */
 bool lq_queue_copy_save(struct lq_session *session, const char *queue);
 
-/* Makes what was added durable. False if the copy lacks a message. */
-bool lq_queue_copy_close(struct lq_queue_copy *copy);
+/*
+ * Makes what was added durable, and names a new rescue file in a notice. False
+ * if the copy lacks a message.
+ */
+bool lq_queue_copy_close(const struct lq_session *session,
+                         struct lq_queue_copy *copy);
+
+/* Declares the mark of each rescue file that `needs_mark`. */
+enum lq_status lq_private_copy_mark(struct lq_session *session) LQ_CHECK;
 
 /* Frees the spill, names each rescue file, and says how to restore it. */
 void lq_private_copy_end(struct lq_private_copy *copy, const char *vhost,

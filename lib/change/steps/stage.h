@@ -273,8 +273,8 @@ enum lq_status lq_count_target(const struct lq_move *move,
 enum lq_status lq_count_again(const struct lq_stage *all) LQ_CHECK;
 
 /* The same for what has left an empty temporary queue, which `step` deletes. */
-void lq_count_returned(struct lq_execution *execution,
-                       const struct lq_step *step);
+enum lq_status lq_count_returned(struct lq_execution *execution,
+                                 const struct lq_step *step) LQ_CHECK;
 
 /*
  * wait.c: waits until the queues of a stage are proven empty. What still

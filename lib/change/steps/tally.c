@@ -155,9 +155,36 @@ static bool may_have_dropped(const struct tally *tally)
            (LQ_RISK_DROPS_OVER_LENGTH | LQ_RISK_DROPS_OVER_BYTES);
 }
 
+/*
+ * Writes and marks the rescue file of a queue that has lost a `share` of its
+ * messages. The run fails, but only after its steps, which put the queue back
+ * in service. So if the mark is refused, lq_execute() tries again at the end.
+ */
+static enum lq_status report_loss(const struct tally *tally, const char *share)
+{
+    struct lq_session *const session = tally->execution->session;
+    struct lq_queue_copy *const copy = lq_map_get(
+        &session->copy->by_name, tally->item->planned[LQ_ORIGINAL]->name);
+
+    if (copy) {
+        copy->needs_mark = true;
+    }
+    tally->execution->has_loss = true;
+    lq_session_refuse(
+        session, "queue '%s' lacks %s: %s%s", tally->queue, share,
+        tally->overdue
+            ? "its TTL has ended while the run kept its consumers away"
+            : "the broker has dropped or dead-lettered them, or a client "
+              "has taken them",
+        save_copy(tally));
+    const enum lq_status status = lq_private_copy_mark(session);
+
+    return status == LQ_REFUSED ? LQ_OK : status;
+}
+
 /* Reports the `missing` messages. Unless expiry excuses them, they stay in a
  * file. */
-static void judge(const struct tally *tally, uint64_t missing)
+static enum lq_status judge(const struct tally *tally, uint64_t missing)
 {
     struct lq_session *const session = tally->execution->session;
     const char *const share = lq_format(
@@ -183,23 +210,9 @@ static void judge(const struct tally *tally, uint64_t missing)
                    "restore their copy only if no consumer has taken them%s",
                    share, tally->queue, save_copy(tally));
     } else {
-        struct lq_queue_copy *const copy =
-            session->copy ? lq_map_get(&session->copy->by_name,
-                                       tally->item->planned[LQ_ORIGINAL]->name)
-                          : NULL;
-
-        if (copy) {
-            copy->has_lost = true;
-        }
-        tally->execution->has_loss = true;
-        lq_session_refuse(
-            session, "queue '%s' lacks %s: %s%s", tally->queue, share,
-            tally->overdue
-                ? "its TTL has ended while the run kept its consumers away"
-                : "the broker has dropped or dead-lettered them, or a client "
-                  "has taken them",
-            save_copy(tally));
+        return report_loss(tally, share);
     }
+    return LQ_OK;
 }
 
 /* Compares the holder with what is expected, beginning with a recent count. */
@@ -247,11 +260,11 @@ static enum lq_status count(const struct tally *tally,
         return LQ_OK;
     }
     if (found < tally->expected) {
-        judge(tally, tally->expected - found);
+        status = judge(tally, tally->expected - found);
     }
     run->counted = found;
     run->counted_at = lq_now_millis();
-    return LQ_OK;
+    return status;
 }
 
 enum lq_status lq_count_target(const struct lq_move *move,
@@ -310,23 +323,24 @@ enum lq_status lq_count_again(const struct lq_stage *all)
     return lq_worse(status, counted);
 }
 
-void lq_count_returned(struct lq_execution *execution,
-                       const struct lq_step *step)
+enum lq_status lq_count_returned(struct lq_execution *execution,
+                                 const struct lq_step *step)
 {
     struct tally tally = tally_of(execution, step, step->name);
     const struct lq_replaced *const item = step->replaced;
     const struct lq_queue_limits *const limits = &item->limits[LQ_TEMPORARY];
     const struct lq_inspection *const held =
         &lq_queue_run_of(execution, step->partner)->got;
+    enum lq_status status = LQ_OK;
 
     tally.expected = tally.run->earlier + tally.run->took;
     tally.got = tally.got->messages > 0 ? tally.got : held;
     if (tally.run->depth.empty && tally.run->gave < tally.expected) {
-        judge(&tally, tally.expected - tally.run->gave);
+        status = judge(&tally, tally.expected - tally.run->gave);
     }
     if (!limits->in_force.policy.policy &&
         !limits->in_force.operator_policy.policy) {
-        return;
+        return status;
     }
     /* what a full queue has dropped or rejected cannot be counted */
     if ((lq_has_lowest_length(item) && held->messages >= limits->messages) ||
@@ -342,6 +356,7 @@ void lq_count_returned(struct lq_execution *execution,
                        "message"),
             step->partner);
     }
+    return status;
 }
 
 void lq_warn_of_expiry(struct lq_execution *execution, const char *queue)

@@ -1193,6 +1193,10 @@ enum lq_status lq_rescue_finish(struct lq_rescue *rescue,
                    rescue->queue->name);
     }
     lq_rescue_file_close(&rescue->file, failed || unseen);
+    /* steps or their rollback go on, whereas a dlq command ends here */
+    if ((failed || unseen) && rescue->session->copy) {
+        lq_rescue_file_announce(&rescue->file, rescue->session->hooks);
+    }
     lq_spill_free(&rescue->spill);
     return failed ? LQ_REFUSED : LQ_OK;
 }

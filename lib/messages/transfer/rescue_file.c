@@ -1,5 +1,7 @@
 #include "messages/transfer/rescue_file.h"
 
+#include "core/base/hooks.h"
+#include "core/base/text.h"
 #include "messages/format/line.h"
 #include "messages/transfer/copy_marks.h"
 
@@ -93,4 +95,18 @@ void lq_rescue_file_close(struct lq_rescue_file *file, bool keep)
     }
     (void)fclose(file->stream);
     file->stream = NULL;
+}
+
+void lq_rescue_file_announce(struct lq_rescue_file *file,
+                             const struct lilyq_hooks *hooks)
+{
+    if (file->is_announced || file->count == 0) {
+        return;
+    }
+    const char *const text =
+        lq_format(file->arena, "saved messages of queue '%s' to file '%s'",
+                  file->queue, file->path);
+
+    file->is_announced = true;
+    lq_hooks_notice(hooks, lq_shown(file->arena, text));
 }

@@ -7,6 +7,8 @@
 
 #include <stdio.h>
 
+struct lilyq_hooks;
+
 struct lq_rescue_file {
     /* Set by the caller, who zeroes the rest. */
     struct lq_arena *arena;
@@ -17,6 +19,7 @@ struct lq_rescue_file {
     size_t count;     /* messages written */
     bool failed;      /* a message could not be written; nor is any later one */
     FILE *stream;     /* NULL unless it is open */
+    bool is_announced;
 };
 
 /* Returns the named directory, or "." for NULL or "". */
@@ -34,5 +37,12 @@ void lq_rescue_file_reopen(struct lq_rescue_file *file);
 
 /* Closes the file and deletes it, or with `keep`, makes it durable. */
 void lq_rescue_file_close(struct lq_rescue_file *file, bool keep);
+
+/*
+ * Names a file that has messages in a notice, once. Errors and warnings are
+ * shown only when a run ends, so a killed run shows none.
+ */
+void lq_rescue_file_announce(struct lq_rescue_file *file,
+                             const struct lilyq_hooks *hooks);
 
 #endif
