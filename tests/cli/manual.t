@@ -269,8 +269,8 @@ has "$(<shell/outage.svg)" '>15 min<' 'and one of the whole outage'
 
 # The examples of lilyq.ini(5).
 display lilyq.ini.5 EXAMPLES 1 >lilyq.ini
-run "$lilyq" plan -o tree
-exits 0 'the example of lilyq.ini(5) plans'
+run "$lilyq" plan -o tree --fail-on warning
+exits 0 'the example of lilyq.ini(5) plans without a warning'
 is "$out" "$(display lilyq.ini.5 EXAMPLES 2)" \
     'lilyq.ini(5) shows the tree of its example'
 
