@@ -1,7 +1,7 @@
 """Cases of guide.t. Arguments select cases by name.
 
 Only the URLs in a command are changed, so that they lead to the test's broker.
-guide_workflow.py, guide_recipes.py and guide_routes.py have further cases.
+guide_consumer.py, guide_workflow.py, guide_recipes.py and guide_routes.py have further cases.
 """
 
 import json
@@ -13,6 +13,7 @@ import pika
 from harness import broker, tap
 from harness.shop import run_cases
 
+import guide_consumer
 import guide_recipes
 import guide_routes
 import guide_workflow
@@ -223,9 +224,10 @@ def an_incident_with_a_quorum_entry(shop):
 # The longest come first.
 CASES = [*guide_workflow.CASES, an_incident_with_a_quorum_entry, an_incident_with_a_classic_entry,
          another_queue_type_under_a_consumer, quorum_queues, *guide_routes.CASES,
-         *guide_recipes.CASES, new_bounds, the_readme_for_definitions, new_delays, a_new_name,
-         environments, the_readme_for_entries, an_incident_with_classic_queues,
-         an_incident_with_quorum_queues, adopting_a_broker, applying_a_reviewed_plan]
+         *guide_consumer.CASES, *guide_recipes.CASES, new_bounds, the_readme_for_definitions,
+         new_delays, a_new_name, environments, the_readme_for_entries,
+         an_incident_with_classic_queues, an_incident_with_quorum_queues, adopting_a_broker,
+         applying_a_reviewed_plan]
 
 
 def main(names):

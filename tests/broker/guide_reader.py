@@ -68,6 +68,7 @@ class Reader:
         self.has_vhost = True  # whether users can get permissions
         self.grant(DEPLOYER)
         self.variables = shop.environment()
+        self.files = shop.directory  # where write() and edit() find a file
         self.adapted = {}  # parts of commands, and what the reader writes instead
 
     def grant(self, role):
@@ -107,10 +108,11 @@ class Reader:
         return re.sub(r"https?://\S+", urls["LILYQ_MANAGEMENT_URL"], text)
 
     def write(self, name, text):
-        (self.shop.directory / name).write_text(self.localized(text))
+        (self.files / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.files / name).write_text(self.localized(text))
 
     def edit(self, name, old, new):
-        text = (self.shop.directory / name).read_text()
+        text = (self.files / name).read_text()
         assert old in text, text
         self.write(name, text.replace(old, new))
 

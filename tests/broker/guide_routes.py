@@ -1,14 +1,12 @@
 """Cases of guide.t for the recipes that change which messages reach an entry."""
 
-import json
-
 from harness import broker
 
 from guide_reader import DONE, ENTRY, IN_SYNC, SECTIONS, Reader
 
 LIMITS = ENTRY[ENTRY.index("retention."):]
 SAME_EVENT = "Two services get the same event"
-SUBSCRIBER, ROUTES = SECTIONS[SAME_EVENT].files
+SUBSCRIBER, ROUTES, THEIR_ROUTES = SECTIONS[SAME_EVENT].files
 
 
 def retry(reader, exchange, queue):
@@ -25,10 +23,15 @@ def check_services_hold(reader, *expected):
 
 
 def subscribe(reader):
-    """Follow the recipe as the service mail: both get the events, and only it its retry."""
-    reader.write("lilyq.ini", SUBSCRIBER + LIMITS)
-    reader.write("routes.json", ROUTES)
-    reader.follow(SAME_EVENT, IN_SYNC)
+    """Follow the recipe as the service mail."""
+    reader.write("topology/lilyq.ini", SUBSCRIBER + LIMITS)
+    reader.write("topology/routes.json", ROUTES)
+    reader.follow(SAME_EVENT, DONE, IN_SYNC, part=slice(2))
+    check_subscription(reader)
+
+
+def check_subscription(reader):
+    """Check that both services get the events, and that only mail gets its own retry."""
     reader.publish(2, "billing", "invoice.paid")
     check_services_hold(reader, [0, 1], [0, 1])
     retry(reader, "mail", "mail.invoices")
@@ -43,23 +46,37 @@ def the_same_event_from_a_topic_exchange(shop):
     subscribe(reader)
     reader.publish(1, "billing", "invoice.sent")
     check_services_hold(reader, [], [0])
+    reader.publish(1, "billing", "invoice.refunded")
+    check_services_hold(reader, [0], [0])
+    for command in "plan", "apply", "diff", "sync":
+        status, screen = reader.at_terminal(f"lilyq {command}")
+        assert status == 2 and "no lilyq.ini here" in screen, (command, status, screen)
+
+    reader.edit("topology/routes.json", "invoice.refunded", "invoice.*")
+    reader.follow(SAME_EVENT, DONE, IN_SYNC, part=slice(2))
+    check_subscription(reader)
+    reader.publish(1, "billing", "invoice.sent")
+    check_services_hold(reader, [0], [0])
 
 
 def the_same_event_as_another_entry(shop):
     reader = Reader(shop)
     theirs = SUBSCRIBER.replace("mail", "ledger") + LIMITS
-    reader.write("ledger.ini", theirs.replace("exchange_name = ledger", "exchange_name = billing"))
-    reader.prepare("lilyq apply ledger.ini")
+    reader.write("ledger/topology/lilyq.ini", theirs.replace("name = ledger", "name = billing"))
+    reader.prepare("lilyq apply ledger/topology")
     subscribe(reader)
     retry(reader, "billing", "ledger.invoices")
     check_services_hold(reader, [0], [0])
 
-    reader.write("ledger.ini", theirs)
-    routes = json.loads(ROUTES.replace("mail", "ledger"))
-    routes["exchanges"] = [{"name": "billing", "type": "direct"}]
-    reader.write("ledger.json", json.dumps(routes))
-    reader.prepare("lilyq sync ledger.ini ledger.json")
-    subscribe(reader)
+    reader.publish(3, "billing", "invoice.paid")
+    reader.write("ledger/topology/lilyq.ini", theirs)
+    reader.write("ledger/topology/routes.json", THEIR_ROUTES)
+    reader.adapted = {"topology": "ledger/topology"}
+    reader.follow(SAME_EVENT, IN_SYNC, part=slice(2, None))
+    check_services_hold(reader, [0, 1, 2], [0, 1, 2])
+    check_subscription(reader)
+    reader.publish(1, "billing", "invoice.refunded")
+    check_services_hold(reader, [0], [])
     retry(reader, "ledger", "ledger.invoices")
     check_services_hold(reader, [], [0])
 

@@ -26,6 +26,7 @@ class Repository(Reader):
     def __init__(self, shop, heading=HEADING):
         super().__init__(shop)
         self.heading, self.workflow = heading, SECTIONS[heading].documents[0]
+        self.files = shop.directory / "topology"
         self.summaries = {}  # of the last run of each job
         self.log = ""  # of the last run of the workflow
 
@@ -284,7 +285,7 @@ def deployed_history(shop):
     history = History(shop)
     history.add("orders")
     history.commit()
-    history.prepare("lilyq apply")
+    history.prepare("lilyq apply topology")
     history.send()
     return history
 
@@ -321,7 +322,7 @@ def the_first_pipeline(shop):
     repository.commit()
     repository.run("pull_request", {"plan": 0})
     repository.run("schedule", {"diff": 3})
-    assert "::error file=lilyq.ini" in repository.log, repository.log
+    assert "::error file=topology/lilyq.ini" in repository.log, repository.log
     repository.run("push", {"plan": 0, "apply": 0})
     repository.run("schedule", {"diff": 0})
 
@@ -356,11 +357,27 @@ def the_second_pipeline_with_entries(shop):
     assert "nothing to do" in repository.summaries["review"]
 
 
+def both_pipelines_with_a_second_file(shop):
+    first, second = Repository(shop, FIRST_HEADING), Repository(shop)
+    first.write("lilyq.ini", ENTRY + "[broker]\nowner = orders\n")
+    first.write("routes.json", json.dumps({"bindings": [
+        {"source": "orders", "destination": "orders.created", "routing_key": "orders.copied"}]}))
+    first.commit()
+    first.run("push", {"plan": 0, "apply": 0})
+    first.run("schedule", {"diff": 0})
+    first.publish(2, "orders", "orders.copied")
+    second.edit("routes.json", "orders.copied", "orders.imported")
+    second.commit()
+    second.deploy("orders.imported")
+    second.publish(1, "orders", "orders.imported")
+    assert second.holds("orders.created") == [0, 1, 0]
+
+
 def a_pull_request_that_loses_messages(shop):
     """No message waits, so only the lint can fail."""
     repository = Repository(shop)
     write_definitions(repository, "shop")
-    repository.prepare("lilyq apply")
+    repository.prepare("lilyq apply topology")
     repository.edit("definitions.json", '"dlx"}}', '"nowhere"}}')
     repository.commit()
     repository.propose(3)
@@ -381,4 +398,5 @@ def only_protected_jobs_can_write(shop):
 
 CASES = [a_history_of_twelve_commits, the_first_pipeline, the_second_pipeline_with_entries,
          a_manual_run_confirms_stopped_publishers, a_manual_run_confirms_another_file,
-         a_pull_request_that_loses_messages, only_protected_jobs_can_write]
+         a_pull_request_that_loses_messages, only_protected_jobs_can_write,
+         both_pipelines_with_a_second_file]
