@@ -108,11 +108,16 @@ def finds_a_purge_of_the_temporary_queue(test):
     assert test.take() == list(range(30))
 
 
-def names_and_marks_a_rescue_file_before_its_next_step(test, emptied):
+def names_and_marks_a_rescue_file_before_its_next_step(test, emptied, mishap=None):
     """A queue is purged, and lilyq is killed at its first deletion after it has noticed."""
     def disturb(data):
-        if DELETE in data and any(test.file.parent.glob("lilyq-rescue-*")):
+        has_file = any(test.file.parent.glob("lilyq-rescue-*"))
+        # After a stop, the kill comes as soon as the rollback connects.
+        if has_file and (b"AMQP" if mishap == "stop" else DELETE) in data:
             test.lilyq.process.kill()
+            raise ConnectionAbortedError
+        if mishap == "cut" and b"lilyq-rescue-" in data and not cuts:
+            cuts.append(data)
             raise ConnectionAbortedError
         if emptied == TEMPORARY:
             is_due = DELETE + b"\x04jobs" in data
@@ -120,10 +125,12 @@ def names_and_marks_a_rescue_file_before_its_next_step(test, emptied):
             is_due = deletions and DECLARE + b"\x04jobs" in data and not test.vhost.ready(TEMPORARY)
         if is_due and not purges:
             purges.append(test.vhost.channel.queue_purge(emptied))
+            if mishap == "stop":
+                test.lilyq.process.terminate()
         if DELETE + b"\x04jobs" in data:
             deletions.append(data)
 
-    purges, deletions, new = [], [], definitions(queue("jobs", max_length=99))
+    purges, deletions, cuts, new = [], [], [], definitions(queue("jobs", max_length=99))
     run(test, definitions(queue("jobs")), "apply")
     test.fill(range(30))
     with relay.Relay(broker.setting("PORT"), relay.Watch, disturb) as proxy:
@@ -135,6 +142,20 @@ def names_and_marks_a_rescue_file_before_its_next_step(test, emptied):
     assert file.name in run(test, new, "diff", status=3).stdout
     test.lilyq.require(*shlex.split(re.search(r"run: lilyq (dlq restore .*)", said)[1]), "--yes")
     run(test, new, "diff")
+    assert test.take() == list(range(30))
+
+
+def says_that_it_may_not_mark_a_rescue_file(test):
+    run(test, definitions(queue("jobs")), "apply")
+    test.fill(range(30))
+    broker.api("PUT", f"permissions/{test.vhost.name}/{broker.setting('USER')}",
+               {"configure": "^(?!.*lilyq-rescue-)", "write": ".*", "read": ".*"})
+    result = migrate_with(test, definitions(queue("jobs", max_length=99)),
+                          MOMENTS["first deletion"],
+                          lambda: test.vhost.channel.queue_purge(TEMPORARY), status=5)
+    assert "could not be marked" in result.stderr and "are left" not in result.stderr, result
+    test.assert_in_service()
+    restore(test, result)
     assert test.take() == list(range(30))
 
 
@@ -586,7 +607,9 @@ CASES = [
     (finds_what_a_policy_takes_from_the_temporary_queue,),
     *((keeps_a_catch_all_limit_from_the_temporary_queue, guarded) for guarded in (True, False)),
     (finds_a_purge_of_the_temporary_queue,),
-    *((names_and_marks_a_rescue_file_before_its_next_step, each) for each in (TEMPORARY, "jobs")),
+    *((names_and_marks_a_rescue_file_before_its_next_step, *each)
+      for each in ([TEMPORARY], ["jobs"], [TEMPORARY, "cut"], ["jobs", "stop"])),
+    (says_that_it_may_not_mark_a_rescue_file,),
     (finds_a_binding_that_is_gone_at_the_end,),
     (explains_messages_that_expire,),
     (rolls_back_a_long_backlog_that_does_not_fit,),

@@ -164,7 +164,7 @@ static enum lq_status count_segments(const struct loss_count *count,
         json_integer_value(json_object_get(stream, "segments")) == 1;
     const bool is_recent =
         json_integer_value(json_object_get(stream, "messages")) >=
-        (json_int_t)out->first_count;
+        (json_int_t)lq_min(out->first_count, out->messages);
 
     out->has_one_segment = shows_one && is_recent;
     *lacks |= shows_one && !is_recent;

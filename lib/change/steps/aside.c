@@ -60,9 +60,13 @@ enum lq_status lq_rescue_mark(struct lq_session *session, const char *queue,
                                      .arguments = arguments,
                                      .argument_count =
                                          LQ_COUNT_OF(arguments) - !is_copy};
+    const struct lq_request request = {LQ_DECLARE_EXCHANGE,
+                                       {.exchange = &mark}};
 
-    return lq_demand_one(
-        session, (struct lq_request){LQ_DECLARE_EXCHANGE, {.exchange = &mark}});
+    /* a kill often follows a stop */
+    return lq_demand(session, &(struct lq_demand){.requests = &request,
+                                                  .count = 1,
+                                                  .ignores_stop = true});
 }
 
 /* Tells the user and the next run where the messages are. */

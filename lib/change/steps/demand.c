@@ -31,6 +31,9 @@ enum lq_status lq_demand(struct lq_session *session,
     if (status != LQ_OK) {
         return status;
     }
+    if (demand->ignores_stop) {
+        stages.hooks.stop = NULL;
+    }
     for (size_t i = 0; i < demand->count; ++i) {
         lq_stages_add(&stages, demand->requests[i], &answers[i]);
     }

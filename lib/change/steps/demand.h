@@ -9,6 +9,7 @@ struct lq_demand {
     size_t count;
     bool in_order; /* as in struct lq_batch */
     bool at_rest;  /* nothing is consumed meanwhile, however long it takes */
+    bool ignores_stop; /* they are sent even if the hooks say stop */
 };
 
 /*

@@ -600,6 +600,9 @@ enum lq_status lq_execute(struct lq_execution *execution)
     }
     choose_barrier(execution);
     enum lq_status status = track_queues(execution);
+    if (status == LQ_OK) { /* a rollback may follow a mark that has failed */
+        status = lq_private_copy_mark(execution->session);
+    }
     report_progress(execution);
     for (size_t next = 0; next < execution->steps->items.count;) {
         const struct lq_stage stage = lq_stage_at(execution, next);

@@ -204,7 +204,7 @@ enum lq_status lq_private_copy_mark(struct lq_session *session)
             copy->needs_mark = status != LQ_OK;
         }
     }
-    return status;
+    return status == LQ_REFUSED ? LQ_OK : status;
 }
 
 void lq_private_copy_end(struct lq_private_copy *copy, const char *vhost,
@@ -221,6 +221,12 @@ void lq_private_copy_end(struct lq_private_copy *copy, const char *vhost,
     for (size_t i = 0; i < copy->list.count; ++i) {
         const struct lq_rescue_file *const file = &queues[i]->file;
 
+        if (file->count > 0 && queues[i]->needs_mark) {
+            lq_warning(diags, NULL,
+                       "'%s' could not be marked on the broker, so diff and "
+                       "sync may not report its messages as missing",
+                       file->path);
+        }
         if (file->count > 0) {
             lq_warning(
                 diags, NULL,

@@ -78,7 +78,10 @@ bool lq_queue_copy_save(struct lq_session *session, const char *queue);
 bool lq_queue_copy_close(const struct lq_session *session,
                          struct lq_queue_copy *copy);
 
-/* Declares the mark of each rescue file that `needs_mark`. */
+/*
+ * Declares the mark of each rescue file that `needs_mark`. A refusal adds its
+ * error, but returns LQ_OK: the steps must go on, and a later call tries again.
+ */
 enum lq_status lq_private_copy_mark(struct lq_session *session) LQ_CHECK;
 
 /* Frees the spill, names each rescue file, and says how to restore it. */

@@ -158,7 +158,7 @@ static bool may_have_dropped(const struct tally *tally)
 /*
  * Writes and marks the rescue file of a queue that has lost a `share` of its
  * messages. The run fails, but only after its steps, which put the queue back
- * in service. So if the mark is refused, lq_execute() tries again at the end.
+ * in service.
  */
 static enum lq_status report_loss(const struct tally *tally, const char *share)
 {
@@ -177,9 +177,7 @@ static enum lq_status report_loss(const struct tally *tally, const char *share)
             : "the broker has dropped or dead-lettered them, or a client "
               "has taken them",
         save_copy(tally));
-    const enum lq_status status = lq_private_copy_mark(session);
-
-    return status == LQ_REFUSED ? LQ_OK : status;
+    return lq_private_copy_mark(session);
 }
 
 /* Reports the `missing` messages. Unless expiry excuses them, they stay in a

@@ -103,9 +103,9 @@ void lq_rescue_file_announce(struct lq_rescue_file *file,
     if (file->is_announced || file->count == 0) {
         return;
     }
-    const char *const text =
-        lq_format(file->arena, "saved messages of queue '%s' to file '%s'",
-                  file->queue, file->path);
+    const char *const text = lq_format(
+        file->arena, "saved a copy of messages of queue '%s' to file '%s'",
+        file->queue, file->path);
 
     file->is_announced = true;
     lq_hooks_notice(hooks, lq_shown(file->arena, text));
