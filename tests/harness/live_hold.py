@@ -7,6 +7,7 @@ So the test knows each hold, and can pause its own publishers or raise a real al
 import contextlib
 import pathlib
 import shlex
+import socket
 import socketserver
 import subprocess
 import threading
@@ -58,18 +59,42 @@ class Hold(socketserver.ThreadingTCPServer):
             request.sendall(b"released\n")
 
 
-def _set_disk_free_limit(limit):
-    subprocess.run(["bash", "-c", '. "$0" && node_use "$1" && node_ctl set_disk_free_limit "$2"',
-                    NODE_SH, broker.setting("DIR"), limit], check=True, stdout=subprocess.DEVNULL)
+def _rabbitmqctl(*arguments):
+    subprocess.run(["bash", "-c", '. "$0" && node_use "$1" && node_ctl "${@:2}"',
+                    NODE_SH, broker.setting("DIR"), *arguments],
+                   check=True, stdout=subprocess.DEVNULL)
 
 
 def raise_alarm():
     """Block the publishers of all nodes and virtual hosts, by a disk alarm of the first node."""
-    _set_disk_free_limit("1000000GB")
+    _rabbitmqctl("set_disk_free_limit", "1000000GB")
+
+
+@contextlib.contextmanager
+def alarm_afterwards():
+    """Raise that alarm as soon as the block ends.
+
+    On a busy machine, rabbitmqctl can take longer than a heartbeat timeout. So it runs before the
+    block, and leaves a process in the node that waits for a byte from the test.
+    """
+    with socket.create_server((broker.HOST, 0)) as server:
+        server.settimeout(broker.PATIENCE)
+        _rabbitmqctl("eval", f"""spawn(fun() ->
+            {{ok, Test}} = gen_tcp:connect("{broker.HOST}", {server.getsockname()[1]},
+                                           [{{active, false}}]),
+            {{ok, _}} = gen_tcp:recv(Test, 1),
+            rabbit_disk_monitor:set_disk_free_limit("1000000GB"),
+            [_ | _] = rabbit_alarm:get_alarms(),
+            gen_tcp:send(Test, "1") end).""")
+        with server.accept()[0] as node:
+            node.settimeout(broker.PATIENCE)
+            yield
+            node.sendall(b"1")
+            assert node.recv(1), "the node has raised no alarm"
 
 
 def clear_alarm():
-    _set_disk_free_limit("10MB")
+    _rabbitmqctl("set_disk_free_limit", "10MB")
 
 
 def await_no_alarm():

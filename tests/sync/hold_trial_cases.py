@@ -40,8 +40,8 @@ def hold(begin=nothing, end=nothing):
 def alarm(before=nothing, after=nothing):
     """Yield a hold that raises an alarm. `before` runs before it begins, and `after` once it is."""
     def begin():
-        before()
-        live_hold.raise_alarm()
+        with live_hold.alarm_afterwards():
+            before()
         after()
 
     try:
