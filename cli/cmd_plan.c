@@ -1,6 +1,7 @@
 #include "command.h"
 #include "connection.h"
 #include "core/base/text.h"
+#include "core/base/yes.h"
 #include "definitions.h"
 #include "findings.h"
 #include "input.h"
@@ -167,14 +168,14 @@ static void warn_of_policies(const struct invocation *invocation,
         (!planned->has_quorum_dlq && !has_retention)) {
         return;
     }
-    if (!printed && input_is_yes(peek_key(invocation, "policies"))) {
+    if (!printed && lq_is_yes(peek_key(invocation, "policies"))) {
         report_warning(invocation,
                        "the policies that [broker] asks for are not in the "
                        "%s: add '--policies'",
                        declarations[format_of(invocation)]);
     }
     if (printed && !printed->name &&
-        !input_is_yes(peek_key(invocation, "owns_vhost"))) {
+        !lq_is_yes(peek_key(invocation, "owns_vhost"))) {
         report_warning(invocation,
                        "the policies have the default names, so two teams in "
                        "one vhost would overwrite each other's: set "

@@ -7,6 +7,7 @@
 #include "core/base/file.h"
 #include "core/base/map.h"
 #include "core/base/text.h"
+#include "core/base/yes.h"
 #include "definitions.h"
 #include "failure.h"
 #include "findings.h"
@@ -542,11 +543,6 @@ enum exit_code input_setting(struct invocation *invocation, const char *key,
                : code;
 }
 
-bool input_is_yes(const char *text)
-{
-    return text && (lq_str_equal(text, "yes") || lq_str_equal(text, "true"));
-}
-
 enum exit_code input_answer(struct invocation *invocation, const char *key,
                             bool *out)
 {
@@ -554,7 +550,7 @@ enum exit_code input_answer(struct invocation *invocation, const char *key,
     const enum exit_code code = input_setting(invocation, key, &setting);
 
     if (code == EXIT_DONE && setting.text) {
-        *out = input_is_yes(setting.text);
+        *out = lq_is_yes(setting.text);
     }
     return code;
 }

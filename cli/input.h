@@ -132,9 +132,6 @@ enum exit_code input_setting(struct invocation *invocation, const char *key,
 enum exit_code input_answer(struct invocation *invocation, const char *key,
                             bool *out);
 
-/* Whether the value of such a key, which may be NULL, says yes. */
-bool input_is_yes(const char *text);
-
 /* The same, unless the option `yes` or `no` decides; false if nothing does. */
 enum exit_code input_switch(struct invocation *invocation,
                             const struct option_row *yes,

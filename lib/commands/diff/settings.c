@@ -2,6 +2,7 @@
 
 #include "core/base/quantity.h"
 #include "core/base/text.h"
+#include "core/base/yes.h"
 #include "core/policy/options.h"
 #include "plan/entries/owner.h"
 #include "plan/entries/removals.h"
@@ -25,11 +26,9 @@ section_with(const struct lq_config *config, size_t key)
 /* The value of a key of [broker] as it is written; 0 or NULL without it. */
 #define SETTING(config, key) (section_with(config, LQ_BROKER_KEY_##key)->key)
 
-/* The choices of such a key are no, yes, false and true. */
-static bool is_yes(unsigned choice)
-{
-    return choice % 2 == 1;
-}
+/* Whether a key of [broker] that takes yes or no says yes. */
+#define SAYS_YES(config, key)                                                  \
+    lq_is_yes(lq_keys[LQ_BROKER_KEY_##key].choices[SETTING(config, key)])
 
 static bool is_reference(const char *value)
 {
@@ -144,8 +143,7 @@ static void compare_deployments(const struct lq_earlier *earlier,
                               SETTING(wanted->config, vhost))) {
         add_unverified(drift, "'vhost' has changed", arena);
     }
-    if (is_yes(SETTING(wanted->config, owns_vhost)) &&
-        !is_yes(SETTING(old, owns_vhost))) {
+    if (SAYS_YES(wanted->config, owns_vhost) && !SAYS_YES(old, owns_vhost)) {
         add_unverified(drift, "'owns_vhost' is now set", arena);
     }
 }
@@ -169,9 +167,9 @@ enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
     if (earlier->config) {
         is_known =
             take_earlier_options(earlier->config, wanted->config, &old_options);
-        if (has_policies == is_yes(SETTING(wanted->config, policies)) &&
+        if (has_policies == SAYS_YES(wanted->config, policies) &&
             !wanted->definitions.skip_policies) {
-            had_policies = is_yes(SETTING(earlier->config, policies));
+            had_policies = SAYS_YES(earlier->config, policies);
         }
     }
     if (earlier->config && vhost->all == wanted->first.all) {

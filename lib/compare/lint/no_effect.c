@@ -1,6 +1,7 @@
 #include "compare/lint/no_effect.h"
 
 #include "core/base/text.h"
+#include "core/base/yes.h"
 #include "core/policy/own_policies.h"
 #include "plan/entries/value.h"
 
@@ -45,8 +46,7 @@ static struct policy_use find_use(const struct lq_key_check *check,
             if (at->lines[LQ_BROKER_KEY_policies] &&
                 (at == section || !is_final)) {
                 use.is_intended |=
-                    lq_str_equal(answer, "yes") ||
-                    lq_str_equal(answer, "true") ||
+                    lq_is_yes(answer) ||
                     (at != section && at->environment && config->environment);
             }
         }
