@@ -87,21 +87,15 @@ static struct lq_router *kept_router(struct route_check *check)
 {
     struct lq_arena *const arena = check->after->arena;
     struct lq_live *const live = &check->kept_state;
-    struct lq_map former = {.arena = arena}; /* set of binding ids */
 
     *live = *check->after;
-    for (size_t i = 0; i < check->before->bindings.count; ++i) {
-        const struct lq_live_binding *const at =
-            lq_live_binding_at(check->before, i);
-
-        lq_map_keep(&former, lq_live_binding_id(at, arena), at);
-    }
     lq_array_init(&live->bindings, live->bindings.item_size);
     for (size_t i = 0; i < check->after->bindings.count; ++i) {
         const struct lq_live_binding *const at =
             lq_live_binding_at(check->after, i);
 
-        if (lq_map_get(&former, lq_live_binding_id(at, arena))) {
+        if (lq_binding_index_find(&check->former_bindings,
+                                  lq_live_binding_id(at, arena))) {
             lq_array_add(&live->bindings, &at, arena);
         }
     }
@@ -434,23 +428,6 @@ static void add_bound(struct route_check *check, bool ends_all,
     }
 }
 
-/* Whether a policy of equal priority may take an exchange's alternate away. */
-static bool has_tied_alternate(const struct lq_live_exchange *exchange,
-                               const struct lq_policies *policies)
-{
-    static const char key[] = "alternate-exchange";
-    struct lq_queue_facts facts = {
-        .arguments = &exchange->arguments,
-        .in_force =
-            lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name)};
-    struct lq_winner *const winner = &facts.in_force.policy;
-    const char *const alternate = lq_setting_of(&facts, key).text;
-
-    winner->policy = winner->rival;
-    return winner->rival &&
-           !lq_str_equal_or_null(lq_setting_of(&facts, key).text, alternate);
-}
-
 #define KEEP_TYPE                                                              \
     "keep the type and bind an exchange of your own to that exchange "         \
     "(" LQ_SEE_SAME_EVENT ")"
@@ -479,8 +456,8 @@ static void find_effect(struct route_check *check,
     const struct lq_live_exchange *const next = effect->next;
     const char *const had = lq_router_alternate(check->former, old->name);
     const char *const has =
-        had && has_tied_alternate(next, check->later_policies) &&
-                !has_tied_alternate(old, check->former_policies)
+        had && lq_alternate_of(next, check->later_policies).is_tied &&
+                !lq_alternate_of(old, check->former_policies).is_tied
             ? NULL
             : lq_router_alternate(check->later, old->name);
     /* a transient exchange loses its bindings when the broker restarts */

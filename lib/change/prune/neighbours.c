@@ -37,11 +37,7 @@ const char *lq_neighbour_of_alternate(struct lq_neighbour_routes *routes,
     if (!found) {
         return NULL;
     }
-    const struct lq_queue_facts facts = {
-        .arguments = &found->arguments,
-        .in_force = lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange)};
-    const char *const alternate =
-        lq_setting_of(&facts, "alternate-exchange").text;
+    const char *const alternate = lq_alternate_of(found, policies).name;
     size_t length = 0;
 
     /* only the entries' own consumers publish to such an exchange */

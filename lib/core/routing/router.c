@@ -36,11 +36,10 @@ struct indexed_exchange {
     enum exchange_type type;
     struct binding_range bindings;
     bool sorted;
-    const char *wildcard;  /* the first binding key with one, once sorted */
-    const char *alternate; /* or NULL */
-    bool policy_unknown;   /* a policy may set an alternate exchange */
-    size_t visited_in;     /* the number of the last route that came here */
-    bool certain;          /* whether that route certainly did */
+    const char *wildcard; /* the first binding key with one, once sorted */
+    struct lq_alternate alternate;
+    size_t visited_in; /* the number of the last route that came here */
+    bool certain;      /* whether that route certainly did */
 };
 
 /* Topic bindings whose shared prefix matches the key up to `rest`. */
@@ -97,28 +96,39 @@ static enum exchange_type type_of(const struct lq_live_exchange *exchange)
     return PLUGIN;
 }
 
+struct lq_alternate lq_alternate_of(const struct lq_live_exchange *exchange,
+                                    const struct lq_policies *policies)
+{
+    static const char key[] = "alternate-exchange";
+    struct lq_queue_facts facts = {
+        .arguments = &exchange->arguments,
+        .in_force =
+            lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name)};
+    struct lq_winner *const winner = &facts.in_force.policy;
+    const struct lq_setting setting = lq_setting_of(&facts, key);
+    struct lq_alternate alternate = {.name = setting.text};
+
+    alternate.is_unknown =
+        setting.source != LQ_SET_BY_ARGUMENT &&
+        (winner->doubtful ||
+         (winner->rival &&
+          (setting.text || lq_live_argument(&winner->rival->definition, key))));
+    if (winner->rival) {
+        winner->policy = winner->rival;
+        alternate.is_tied = !lq_str_equal_or_null(
+            lq_setting_of(&facts, key).text, setting.text);
+    }
+    return alternate;
+}
+
 static void add_exchange(struct lq_router *router,
                          const struct lq_policies *policies,
                          const struct lq_live_exchange *exchange,
                          struct indexed_exchange *out)
 {
-    static const char key[] = "alternate-exchange";
-    const struct lq_queue_facts facts = {
-        .arguments = &exchange->arguments,
-        .in_force =
-            lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name)};
-    const struct lq_winner *const winner = &facts.in_force.policy;
-    const struct lq_setting alternate = lq_setting_of(&facts, key);
-
     out->name = exchange->name;
     out->type = type_of(exchange);
-    out->alternate = alternate.text;
-    out->policy_unknown =
-        alternate.source != LQ_SET_BY_ARGUMENT &&
-        (winner->doubtful ||
-         (winner->rival &&
-          (out->alternate ||
-           lq_live_argument(&winner->rival->definition, key))));
+    out->alternate = lq_alternate_of(exchange, policies);
     lq_map_keep(&router->exchanges, exchange->name, out);
 }
 
@@ -418,16 +428,17 @@ static void search_words(struct lq_router *router)
 static void visit_alternate(struct lq_router *router,
                             const struct indexed_exchange *exchange)
 {
-    router->partial |= exchange->policy_unknown;
-    if (exchange->alternate && router->budget == 0) {
+    router->partial |= exchange->alternate.is_unknown;
+    if (exchange->alternate.name && router->budget == 0) {
         give_up(router);
-    } else if (exchange->alternate) {
+    } else if (exchange->alternate.name) {
         const struct indexed_exchange *const next =
-            lq_map_get(&router->exchanges, exchange->alternate);
-        const bool certain = exchange->certain && !exchange->policy_unknown;
+            lq_map_get(&router->exchanges, exchange->alternate.name);
+        const bool certain =
+            exchange->certain && !exchange->alternate.is_unknown;
 
         --router->budget;
-        reach_exchange(router, exchange->alternate,
+        reach_exchange(router, exchange->alternate.name,
                        certain && router->matched == LQ_MATCH_NO);
         /* Whichever way the message takes, it ends in a queue. */
         router->routed |= certain && !router->to_exchange && !router->partial &&
@@ -551,7 +562,7 @@ const char *lq_router_alternate(const struct lq_router *router,
     const struct indexed_exchange *const found =
         lq_map_get(&router->exchanges, exchange);
 
-    return found ? found->alternate : NULL;
+    return found ? found->alternate.name : NULL;
 }
 
 struct lq_routing_key lq_binding_keys(const struct lq_router *router,

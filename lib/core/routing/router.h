@@ -49,6 +49,16 @@ enum lq_match lq_routing_reaches(struct lq_routing routing, const char *queue);
 /* The exchanges that the last route may pass, from 0; NULL after them. */
 const char *lq_router_passed(const struct lq_router *router, size_t index);
 
+struct lq_alternate {
+    const char *name; /* NULL: the exchange has no alternate exchange */
+    bool is_unknown;  /* it may depend on which policy is in force */
+    bool is_tied;     /* it differs under a policy of equal priority */
+};
+
+/* The alternate exchange that an exchange's argument or policy sets. */
+struct lq_alternate lq_alternate_of(const struct lq_live_exchange *exchange,
+                                    const struct lq_policies *policies);
+
 /* The alternate exchange in force for an exchange, or NULL. */
 const char *lq_router_alternate(const struct lq_router *router,
                                 const char *exchange);

@@ -375,11 +375,24 @@ const char *lq_binding_ends_id(const struct lq_binding *binding,
     return lq_planned_binding_id(&ends, arena);
 }
 
-enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
-                                       const struct lq_binding *planned)
+const struct lq_live_binding *
+lq_binding_index_find(struct lq_binding_index *index, const char *id)
 {
     struct lq_live_binding *const *const items = index->live->bindings.items;
     struct lq_arena *const arena = index->ids.arena;
+
+    if (index->ids.count == 0 && !arena->failed) {
+        for (size_t i = 0; i < index->live->bindings.count; ++i) {
+            lq_map_keep(&index->ids, lq_live_binding_id(items[i], arena),
+                        items[i]);
+        }
+    }
+    return lq_map_get(&index->ids, id);
+}
+
+enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
+                                       const struct lq_binding *planned)
+{
     const struct lq_live_binding *found =
         lq_live_bindings_to(index->live, planned->destination);
 
@@ -389,13 +402,8 @@ enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
     if (!found && !planned->to_exchange && planned->argument_count == 0) {
         return lq_live_is_bound(index->live, planned);
     }
-    if (index->ids.count == 0 && !arena->failed) {
-        for (size_t i = 0; i < index->live->bindings.count; ++i) {
-            lq_map_keep(&index->ids, lq_live_binding_id(items[i], arena),
-                        items[i]);
-        }
-    }
-    found = lq_map_get(&index->ids, lq_planned_binding_id(planned, arena));
+    found = lq_binding_index_find(
+        index, lq_planned_binding_id(planned, index->ids.arena));
     return found && !found->arguments.known ? LQ_LIVE_UNKNOWN
                                             : flag_of(found != NULL);
 }

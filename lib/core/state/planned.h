@@ -79,6 +79,10 @@ struct lq_binding_index {
     struct lq_map ids; /* built on first use */
 };
 
+/* Returns the binding whose lq_live_binding_id() is `id`, or NULL. */
+const struct lq_live_binding *
+lq_binding_index_find(struct lq_binding_index *index, const char *id);
+
 /* As lq_live_is_bound(), for any binding. */
 enum lq_live_flag lq_binding_index_has(struct lq_binding_index *index,
                                        const struct lq_binding *planned);
