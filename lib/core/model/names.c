@@ -184,13 +184,20 @@ bool lq_name_is_road(const char *exchange)
            lq_has_prefix(exchange, LQ_REPLAY_EXCHANGE_PREFIX);
 }
 
-const char *lq_backup_name(const char *exchange, struct lq_arena *arena)
+/* Returns `prefix` and the start of the digest of `name`. */
+static const char *digest_name(const char *prefix, const char *name,
+                               struct lq_arena *arena)
 {
-    const struct lq_bytes name = lq_bytes_of(exchange);
+    const struct lq_bytes bytes = lq_bytes_of(name);
     char digest[LQ_SHA256_TEXT];
 
-    lq_sha256(&name, 1, digest);
-    return lq_format(arena, LQ_BACKUP_PREFIX "%.16s", digest);
+    lq_sha256(&bytes, 1, digest);
+    return lq_format(arena, "%s%.16s", prefix, digest);
+}
+
+const char *lq_backup_name(const char *exchange, struct lq_arena *arena)
+{
+    return digest_name(LQ_BACKUP_PREFIX, exchange, arena);
 }
 
 /* A person may choose the prefix too, but hardly with two hexadecimal numbers.
@@ -314,12 +321,8 @@ const char *lq_name_entry(const char *queue, struct lq_arena *arena)
 
 const char *lq_transfer_exchange_name(const char *queue, struct lq_arena *arena)
 {
-    const struct lq_bytes name = lq_bytes_of(queue);
-    char digest[LQ_SHA256_TEXT];
-
     /* with the queue's name itself, it could be too long for a consumer */
-    lq_sha256(&name, 1, digest);
-    return lq_format(arena, LQ_ROAD_PREFIX "%.16s", digest);
+    return digest_name(LQ_ROAD_PREFIX, queue, arena);
 }
 
 bool lq_is_temporary(const char *queue)
