@@ -108,10 +108,14 @@ def await_consumers(vhost, count):
     broker.wait_until(are_shown, "the management API shows the consumers")
 
 
-def await_polling(vhost, queue):
-    """Wait until the management API, which lags, shows a worker that finds its queue empty."""
+def await_polling(vhost, queue=None):
+    """Wait until the management API, which lags, shows a worker that finds its queue empty.
+
+    Without `queue`, any queue of the virtual host will do.
+    """
     def is_shown():
-        found = broker.api("GET", f"queues/{vhost.name}/{queue}")
-        return found.get("message_stats", {}).get("get_empty", 0) > 1
+        path = f"queues/{vhost.name}"
+        found = [broker.api("GET", f"{path}/{queue}")] if queue else broker.api("GET", path)
+        return any(each.get("message_stats", {}).get("get_empty", 0) > 1 for each in found)
 
     broker.wait_until(is_shown, "the management API shows the worker")

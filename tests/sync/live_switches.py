@@ -159,8 +159,9 @@ def switches_a_queue_whose_publisher_keeps_binding(test, workers):
         poller.start()
     try:
         with publisher:
-            broker.wait_until(lambda: statistics(test, "publish") and (
-                statistics(test, "get_empty") > 1 or workers == "stopped"), "the API shows its use")
+            broker.wait_until(lambda: statistics(test, "publish"), "the API shows its use")
+            if workers != "stopped":
+                live_apps.await_polling(test.vhost, "jobs")
             run(test, typed("quorum"), *LIVE, *PATIENT)
         if workers == "stopped":
             poller.start()
@@ -211,7 +212,7 @@ def resumes_a_polled_queue_without_a_trial(test):
     ledger = Ledger()
     with (Poller(test, delay=0.1) as poller,
           relay.Relay(PORT, Watch, after_the_deletion(kill)) as proxy):
-        broker.wait_until(lambda: statistics(test, "get_empty") > 1, "the API shows the worker")
+        live_apps.await_polling(test.vhost, "jobs")
         run(test, typed("quorum"), *LIVE, port=proxy.port, status=-signal.SIGKILL)
         test.vhost.await_no_locks()
         ledger.fill(test.vhost.channel, ROUTE, "jobs", 200)
@@ -272,7 +273,7 @@ def keeps_a_message_by_name_that_a_poller_holds(test):
 
     deploy(test, typed("classic"))
     with Holding(test) as poller, relay.Relay(broker.setting("API_PORT"), Watch, send) as api:
-        broker.wait_until(lambda: statistics(test, "get_empty") > 1, "the API shows the worker")
+        live_apps.await_polling(test.vhost, "jobs")
         test.lilyq.ports["API_PORT"] = api.port
         run(test, typed("quorum"), *LIVE, "--drain-timeout", "2s", status=5)
     assert poller.held and type_of(test) == "classic"

@@ -27,7 +27,7 @@ import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import broker, live_hold, tap
+from harness import broker, live_apps, live_hold, tap
 from harness.fixture import fixture
 from harness.program import DONE, PARTLY, REFUSED
 
@@ -232,12 +232,13 @@ def count_consumers(vhost):
                for each in broker.api("GET", f"consumers/{vhost.name}"))
 
 
-def shows_workers(case, vhost):
+def await_workers(case, vhost):
     """Symfony's workers poll, so only the queue's statistics show them."""
-    if case.client != "symfony":
-        return count_consumers(vhost) == WORKERS
-    return any(each.get("message_stats", {}).get("get_empty", 0) > 1
-               for each in broker.api("GET", f"queues/{vhost.name}"))
+    if case.client == "symfony":
+        live_apps.await_polling(vhost)
+    else:
+        broker.wait_until(lambda: count_consumers(vhost) == WORKERS,
+                          "the management API shows the workers")
 
 
 def move(case, test, hold, notes):
@@ -259,8 +260,7 @@ def play(case, test, app, hold, notes):
     """Raise an AssertionError unless the case ends as it should."""
     prepare(case, test.vhost.channel)
     app.start_workers()
-    broker.wait_until(lambda: shows_workers(case, test.vhost),
-                      "the management API shows the workers")
+    await_workers(case, test.vhost)
     with app.publishing() as send:
         send(2 * FAILING)
         broker.wait_until(lambda: app.handled, "a worker has handled a message")
