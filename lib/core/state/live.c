@@ -47,25 +47,11 @@ static int compare_keys(const void *left, const void *right)
     return strcmp(a->key, b->key);
 }
 
-/* So many are sorted faster by insertion; a broker has sorted them already. */
-#define FEW_ARGUMENTS 16
-
 void lq_live_order(const struct lq_live_arguments *arguments)
 {
-    struct lq_live_argument *const items = arguments->items;
-
-    if (arguments->count > FEW_ARGUMENTS) {
-        qsort(items, arguments->count, sizeof(*items), compare_keys);
-        return;
-    }
-    for (size_t i = 1; i < arguments->count; ++i) {
-        const struct lq_live_argument item = items[i];
-        size_t at = i;
-
-        for (; at > 0 && compare_keys(&items[at - 1], &item) > 0; --at) {
-            items[at] = items[at - 1];
-        }
-        items[at] = item;
+    if (arguments->count > 1) {
+        qsort(arguments->items, arguments->count, sizeof(*arguments->items),
+              compare_keys);
     }
 }
 
