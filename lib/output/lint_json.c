@@ -83,6 +83,23 @@ static const char *uri_of(const char *file, struct lq_arena *arena)
     return lq_buffer_text(&uri);
 }
 
+/* A text with its braces doubled, since single braces mark a placeholder. */
+static const char *message_of(const char *text, struct lq_arena *arena)
+{
+    struct lq_buffer message = {.arena = arena};
+
+    if (!strpbrk(text, "{}")) {
+        return text;
+    }
+    for (; *text; ++text) {
+        lq_buffer_add_bytes(&message, text, 1);
+        if (*text == '{' || *text == '}') {
+            lq_buffer_add_bytes(&message, text, 1);
+        }
+    }
+    return lq_buffer_text(&message);
+}
+
 /* Returns the new list of locations of a result; NULL when out of memory. */
 static json_t *pack_locations(const char *group, const struct lq_place *place,
                               struct lq_arena *arena)
@@ -126,7 +143,8 @@ static void write_result(struct lq_json *json,
     lq_json_count(json, "ruleIndex", finding->code);
     lq_json_text(json, "level", lq_lint_severity_word(finding->severity));
     lq_json_object_begin(json, "message");
-    lq_json_text(json, "text", lq_lint_advised(report, finding, arena));
+    lq_json_text(json, "text",
+                 message_of(lq_lint_advised(report, finding, arena), arena));
     lq_json_object_end(json);
     if (place.file) {
         lq_json_value(json, "locations",
@@ -186,7 +204,8 @@ enum lq_status lq_lint_sarif_render(const struct lq_lint_report *report,
         lq_json_value(&json, NULL,
                       json_pack("{ss ss s{ss} s{ss} s{ss}}", "id", rule->code,
                                 "name", rule->slug, "shortDescription", "text",
-                                rule->happens, "help", "text", rule->advice,
+                                message_of(rule->happens, arena), "help",
+                                "text", message_of(rule->advice, arena),
                                 "defaultConfiguration", "level",
                                 lq_lint_severity_word(rule->severity)));
     }
@@ -218,10 +237,11 @@ enum lq_status lq_errors_sarif_render(const struct lq_suite *errors,
         for (size_t row = 0; row < item->count; ++row) {
             lq_json_value(
                 &json, NULL,
-                json_pack("{ss si ss s{so} so}", "ruleId", LQ_INVALID_INPUT,
-                          "ruleIndex", 0, "level", "error", "message", "text",
-                          lq_json_string(item->rows[row].text), "locations",
-                          pack_locations(NULL, &place, arena)));
+                json_pack(
+                    "{ss si ss s{so} so}", "ruleId", LQ_INVALID_INPUT,
+                    "ruleIndex", 0, "level", "error", "message", "text",
+                    lq_json_string(message_of(item->rows[row].text, arena)),
+                    "locations", pack_locations(NULL, &place, arena)));
         }
     }
     return end_log(&json);
