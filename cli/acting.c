@@ -166,8 +166,10 @@ static void describe(struct invocation *invocation,
     report_transient(invocation, "");
     input_show_problems(invocation);
     if (intent->refused > 0) {
-        report_paragraph(invocation, "%s would be refused again and will stay.",
-                         letters(arena, intent->refused));
+        report_paragraph(
+            invocation,
+            "%s would be refused again by a Lily consumer and will stay.",
+            letters(arena, intent->refused));
     }
     if (intent->to) {
         describe_move(invocation, intent);
@@ -400,7 +402,7 @@ static enum exit_code conclude(const struct invocation *invocation,
     /* Letters that match and stay, or have come back already. */
     if (report->refused > 0) {
         report_note(invocation,
-                    "left %s in %s that the consumer would refuse again",
+                    "left %s in %s that a Lily consumer would refuse again",
                     letters(arena, report->refused), report->from);
     }
     if (not_returned > 0) {

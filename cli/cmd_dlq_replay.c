@@ -27,7 +27,7 @@ static const struct option_row max_replays_option = {
     .help = "refuse messages that were already replayed this many times"};
 static const struct option_row skip_refused_option = {
     .name = "skip-refused",
-    .help = "leave out messages that the consumer would refuse again"};
+    .help = "leave out messages that a Lily consumer would refuse"};
 static const struct option_row fan_out_option = {
     .name = "allow-fan-out",
     .help = "replay even if other queues get the messages, too"};
@@ -147,7 +147,7 @@ const struct command cmd_dlq_replay = {
         "bring back what a consumer drops.\n"
         "\n"
         "It first checks whether a replay can work. If it finds a problem, "
-        "such as a full queue or messages that would be refused again, "
+        "such as a full queue or messages that a Lily consumer would refuse, "
         "it does nothing and exits with 4. It asks before it starts; without a "
         "terminal, --yes agrees, or --expect gives the number of messages. It "
         "stops as soon as messages come back.\n"

@@ -303,7 +303,9 @@ void letters_conclude(const struct invocation *invocation,
         invocation, "%s in queue '%s' of %s vhost '%s'%s", chosen,
         look->dead_letter_queue, look->source, look->vhost,
         look->refused > 0
-            ? lq_format(arena, "; %zu would be refused again", look->refused)
+            ? lq_format(arena,
+                        "; %zu would be refused again by a Lily consumer",
+                        look->refused)
             : "");
     letters_report_undated(invocation, look->undated);
 }

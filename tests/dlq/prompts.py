@@ -87,7 +87,7 @@ def counts_refused_messages_once(shop):
     shop.run("apply")
     shop.put(2, "orders.dlq.v2")
     shop.put(4, "orders.dlq.v2", EVENT)
-    refused = "2 messages would be refused again and will stay."
+    refused = "2 messages would be refused again by a Lily consumer and will stay."
     check(shop, "dlq replay orders --skip-refused", refused, "This moves 4 messages")
     check(shop, "dlq replay orders --skip-refused --limit 1", refused, "This moves 1 message ",
           " 3 other messages will stay.")

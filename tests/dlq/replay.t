@@ -27,7 +27,7 @@ refuses() {
     has "$err" "queue 'orders' would get no message" 'a binding that is missing'
     has "$err" "queue 'spy' would get the messages as well" 'one that is too many'
     has "$err" "queue 'orders' has no consumer" 'nobody who consumes'
-    has "$err" '1 of 4 messages would be refused again, the first because x-lily-event-id is missing' \
+    has "$err" '1 of 4 messages would be refused again by a Lily consumer, the first because x-lily-event-id is missing' \
         'letters that help nobody'
     has "$err" '1 of 4 messages failed again after 3 replays or more' 'or never helped'
     is "$(numbers orders.dlq.v2)" "$before" 'and no letter is touched'
@@ -39,7 +39,7 @@ refuses() {
     # without the management API, the broker says it when it is too late for one
     dlq replay --spend-delivery --expect 3 --skip-refused --allow-no-consumer --max-replays 4 orders
     exits 0 "$type: over AMQP, the letters go where the exchange sends them"
-    has "$err" 'left 1 message in orders.dlq.v2 that the consumer would refuse again' \
+    has "$err" 'left 1 message in orders.dlq.v2 that a Lily consumer would refuse again' \
         'but for those that help nobody'
     is "$(numbers spy)" '1 2 3' 'which nobody could know'
     api DELETE "queues/$vhost/spy"

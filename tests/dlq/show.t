@@ -51,7 +51,7 @@ is "$(sed -E 's/~[0-9]+ d/~ d/; s/ +/ /g' <<<"$out")" '# EVENT ID AGE REASON ATT
  {"order":0}
 2 5ac1e9a0-0000-4000-8000-000000000001 ~ d OUT_OF_STOCK 4 1/order-created 11 - would be admitted
  {"order":1}
-3 - unknown CARD_DECLINED 4 1/order-created 11 - refused again: x-lily-event-id is missing
+3 - unknown CARD_DECLINED 4 1/order-created 11 - refused by Lily: x-lily-event-id is missing
  {"order":2}
 4 5ac1e9a0-0000-4000-8000-000000000003 unknown OUT_OF_STOCK 4 1/order-created 32 - would be admitted
  {"order": 3,
@@ -60,7 +60,7 @@ is "$(sed -E 's/~[0-9]+ d/~ d/; s/ +/ /g' <<<"$out")" '# EVENT ID AGE REASON ATT
  hex 00 ff fe
 6 5ac1e9a0-0000-4000-8000-000000000005 unknown OUT_OF_STOCK 4 1/order-created 11 2 would be admitted
  {"order":5}' 'with all that they say'
-is "$err" "lilyq: 6 of 30 messages in queue 'orders.created.dlq.v2' of 127.0.0.1:$BROKER_PORT vhost '$vhost'; 1 would be refused again" \
+is "$err" "lilyq: 6 of 30 messages in queue 'orders.created.dlq.v2' of 127.0.0.1:$BROKER_PORT vhost '$vhost'; 1 would be refused again by a Lily consumer" \
     'and how many there are'
 show orders.created
 is "$(grep -c admitted <<<"$out") $(grep -c refused <<<"$out")" '19 1' 'twenty are shown'

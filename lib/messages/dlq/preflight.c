@@ -70,7 +70,8 @@ static void check_messages(struct lq_dlq_job *job, size_t count)
         const char *const option = skip ? skip : "--allow-refused";
 
         REFUSE(job, job->allow_refused ? NULL : option,
-               "%zu of %s would be refused again, the first because %s; "
+               "%zu of %s would be refused again by a Lily consumer, "
+               "the first because %s; "
                "'--skip-refused' leaves %s; if the consumer does "
                "not use Lily, '--allow-refused' replays %s",
                job->refused, counted(job, count), colon ? colon + 2 : words,

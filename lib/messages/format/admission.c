@@ -21,45 +21,48 @@ static const struct {
 } rows[] = {
     [LQ_ADMITTED] = {"admitted", "would be admitted"},
     [LQ_REFUSED_MALFORMED] = {"malformed",
-                              "refused again: its headers cannot be read"},
+                              "refused by Lily: its headers cannot be read"},
     [LQ_REFUSED_EVENT_ID] = {"event_id_missing",
-                             "refused again: " LQ_EVENT_ID " is missing"},
+                             "refused by Lily: " LQ_EVENT_ID " is missing"},
     [LQ_REFUSED_BAD_EVENT_ID] = {"event_id_invalid",
-                                 "refused again: " LQ_EVENT_ID
+                                 "refused by Lily: " LQ_EVENT_ID
                                  " is no lower-case UUID"},
     [LQ_REFUSED_VERSION] = {"schema_version_missing",
-                            "refused again: " LQ_SCHEMA_VERSION " is missing"},
+                            "refused by Lily: " LQ_SCHEMA_VERSION
+                            " is missing"},
     [LQ_REFUSED_BAD_VERSION] = {"schema_version_invalid",
-                                "refused again: " LQ_SCHEMA_VERSION
+                                "refused by Lily: " LQ_SCHEMA_VERSION
                                 " is not a text from '1' to '65535'"},
     [LQ_REFUSED_KIND] = {"content_kind_missing",
-                         "refused again: " LQ_CONTENT_KIND " is missing"},
+                         "refused by Lily: " LQ_CONTENT_KIND " is missing"},
     [LQ_REFUSED_BAD_KIND] = {"content_kind_invalid",
-                             "refused again: " LQ_CONTENT_KIND
+                             "refused by Lily: " LQ_CONTENT_KIND
                              " is not 1 to 64 of a-z, 0-9 and, after the "
                              "first, ._+-"},
-    [LQ_REFUSED_RETRY_COUNT] = {"retry_count", "refused again: " LQ_RETRY_COUNT
-                                               " is no int32 from 0 to 100"},
+    [LQ_REFUSED_RETRY_COUNT] = {"retry_count",
+                                "refused by Lily: " LQ_RETRY_COUNT
+                                " is no int32 from 0 to 100"},
     [LQ_REFUSED_ROUTE] = {"route",
-                          "refused again: its exchange or routing key is "
+                          "refused by Lily: its exchange or routing key is "
                           "empty, too long or padded"},
     [LQ_REFUSED_HEADER_COUNT] = {"header_count",
-                                 "refused again: more than 64 headers"},
+                                 "refused by Lily: more than 64 headers"},
     [LQ_REFUSED_HEADER_NAME] = {"header_name",
-                                "refused again: a header's name is not 1 to "
+                                "refused by Lily: a header's name is not 1 to "
                                 "128 visible ASCII characters"},
     [LQ_REFUSED_HEADER_VALUE] = {"header_value",
-                                 "refused again: a header is over 8 KiB"},
+                                 "refused by Lily: a header is over 8 KiB"},
     [LQ_REFUSED_ENVELOPE_SIZE] = {"envelope_size",
-                                  "refused again: properties and headers are "
+                                  "refused by Lily: properties and headers are "
                                   "over 32 KiB"},
     [LQ_REFUSED_ELEMENTS] = {"nested_elements",
-                             "refused again: headers have over 256 nested "
+                             "refused by Lily: headers have over 256 nested "
                              "elements"},
     [LQ_REFUSED_DEPTH] = {"depth",
-                          "refused again: headers are nested deeper than 4"},
-    [LQ_REFUSED_BODY] = {"body_size", "refused again: its body is larger than "
-                                      "max_message_size_bytes"},
+                          "refused by Lily: headers are nested deeper than 4"},
+    [LQ_REFUSED_BODY] = {"body_size",
+                         "refused by Lily: its body is larger than "
+                         "max_message_size_bytes"},
 };
 
 const char *lq_admission_words(enum lq_admission admission)

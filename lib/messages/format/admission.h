@@ -36,7 +36,7 @@ enum lq_admission lq_admission_judge(const struct lq_message *message,
                                      uint64_t max_body);
 
 /*
- * "would be admitted", or "refused again: x-lily-event-id is missing". A
+ * "would be admitted", or "refused by Lily: x-lily-event-id is missing". A
  * constant.
  */
 const char *lq_admission_words(enum lq_admission admission);

@@ -245,7 +245,7 @@ static void every_verdict_has_words(void **state)
 
         assert_string_not_equal(lq_admission_code(admission), "");
         assert_true(i == LQ_ADMITTED || strncmp(lq_admission_words(admission),
-                                                "refused again: ", 15) == 0);
+                                                "refused by Lily: ", 17) == 0);
     }
 }
 
