@@ -237,6 +237,18 @@ def compares_stream_filter_size():
     return is_compared("stream", "stream_filter_size_bytes", 32, 64)
 
 
+def compares_age_as_text():
+    return is_compared("stream", "max_age", "24h", "1D")
+
+
+def local_random_exchange():
+    return bool(ask(f"exchanges/{VHOST}/{NAME}", {"type": "x-local-random"}))
+
+
+def modulus_hash_exchange():
+    return bool(ask(f"exchanges/{VHOST}/{NAME}", {"type": "x-modulus-hash"}))
+
+
 def errors_need_latin_1():
     try:
         declare("classic", "очередь")

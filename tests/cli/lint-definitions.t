@@ -48,6 +48,16 @@ finds '0 LQ064:1 LQ069:2' 'and also without a version' plugin.json
 finds '0 LQ064:null' 'and in an export' --all-queues --definitions plugin.json --broker-version 4.3
 finds 0 'but not for the broker that has it' --all-queues --definitions plugin.json
 
+cat >types.json <<'END'
+{"exchanges": [{"name": "near", "type": "x-local-random"},
+               {"name": "spread", "type": "x-modulus-hash"}]}
+END
+finds '0 LQ069:1 LQ069:2' 'not every version has the newer exchange types' types.json
+finds '0 LQ069:1 LQ069:2' '3.13 has neither' --broker-version 3.13 types.json
+finds '0 LQ069:2' '4.0 has x-local-random' --broker-version 4.0 types.json
+finds '0 LQ069:2' '4.2 needs a plugin for x-modulus-hash' --broker-version 4.2 types.json
+finds 0 '4.3 has both' --broker-version 4.3 types.json
+
 cat >delay.json <<'END'
 {"queues": [{"name": "bill", "arguments": {"x-dead-letter-exchange": "amq.topic"}},
             {"name": "wait", "arguments": {"x-message-ttl": 9000, "x-dead-letter-exchange": "shop"}}],

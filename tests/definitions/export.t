@@ -134,4 +134,25 @@ like "$status $out$err" "^2 lilyq: the management API is needed" 'AMQP cannot li
 "$lilyq" export --url "$url" "${managed[@]}" >/dev/full 2>full.err
 like "$? $(<full.err)" '^1 .*No space left' 'a full disk is a failure'
 
+# A stream's x-max-age in another unit is a difference only if the broker says so.
+for ages in 24h:1D 30D:1M 365D:1Y 12M:1Y; do
+    new_vhost
+    jq -n --arg age "${ages#*:}" '{exchanges: [],
+        queues: [{name: "log", arguments: {"x-queue-type": "stream", "x-max-age": $age}}]}' >age.json
+    declare_log='channel.queue_declare("log", durable=True,
+        arguments={"x-queue-type": "stream", "x-max-age": sys.argv[2]})'
+    pika "$declare_log" "${ages%:*}"
+    wanted='3 3 4 4 4'
+    pika "$declare_log" "${ages#*:}" 2>/dev/null && wanted='0 0 0 0 0'
+    api GET definitions >all.json
+    run "$lilyq" diff --definitions all.json --vhost "$vhost" age.json
+    found=$status
+    for command in diff 'apply --dry-run' apply 'sync --yes'; do
+        read -ra words <<<"$command"
+        on_broker "${words[@]}" age.json
+        found+=" $status"
+    done
+    is "$found" "$wanted" "with the ages $ages, a diff of an export and each command agree with the broker"
+done
+
 done_testing

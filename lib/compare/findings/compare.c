@@ -55,6 +55,17 @@ static bool is_filled_in(const struct lq_live *live,
             lq_str_equal_or_null(argument->text, live->default_queue_type));
 }
 
+/* Whether an argument is x-max-age, and the broker takes both values alike. */
+static bool is_same_age(const struct lq_live *live,
+                        const struct lq_argument *planned,
+                        const struct lq_live_argument *actual)
+{
+    return lq_str_equal(planned->key, "x-max-age") &&
+           planned->type == LQ_LONGSTR &&
+           lq_is_equivalent_age(lq_version_of(live->version), planned->text,
+                                actual->text);
+}
+
 /*
  * Compares the arguments of `queue`, or else of an exchange. One whose type is
  * `of_plugin` may route by any argument.
@@ -82,7 +93,9 @@ static void compare_table(const struct lq_differ *differ,
         if (!value && queue && lq_str_equal(at->key, "x-queue-type")) {
             /* it still has a type */
             compare_text(differ, different, at->key, at->text, queue->type);
-        } else if (!value || !lq_is_same_value(at, value)) {
+        } else if (!value ||
+                   !(lq_is_same_value(at, value) ||
+                     (queue && is_same_age(differ->live, at, value)))) {
             lq_differ_add_field(differ, different, at->key,
                                 lq_planned_value(at, differ->arena),
                                 value ? lq_actual_value(value) : lq_no_value);

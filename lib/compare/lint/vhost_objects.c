@@ -6,6 +6,7 @@
 
 #include "compare/lint/spelling.h"
 #include "core/base/text.h"
+#include "core/model/arguments.h"
 #include "core/model/violations.h"
 #include "core/state/planned.h"
 
@@ -78,7 +79,7 @@ static void report_violation(struct object_lint *check,
     }
 }
 
-/* `doubt` is from doubt_of(), or NULL. */
+/* `doubt` is from doubt_of() or doubt_of_type(), or NULL. */
 static void report_violations(struct object_lint *check,
                               const struct lint_subject *subject,
                               struct lq_array violations, const char *doubt)
@@ -150,6 +151,19 @@ static void check_plugin(const struct object_lint *check,
     }
 }
 
+/* Says that a broker may lack the type, unless check_plugin() says so. */
+static const char *doubt_of_type(const struct object_lint *check,
+                                 const struct lq_exchange *exchange)
+{
+    const char *const type = lq_exchange_type(exchange);
+
+    if (lq_has_exchange_type(check->lint->asked, type) ||
+        lq_needs_archived_plugin(check->broker, exchange)) {
+        return NULL;
+    }
+    return lq_format(check->arena, "not every broker has the type '%s'", type);
+}
+
 static void check_exchange(struct object_lint *check,
                            const struct lq_exchange *exchange)
 {
@@ -159,7 +173,8 @@ static void check_exchange(struct object_lint *check,
 
     report_violations(
         check, &subject,
-        lq_exchange_violations(check->broker, exchange, check->arena), NULL);
+        lq_exchange_violations(check->broker, exchange, check->arena),
+        doubt_of_type(check, exchange));
     check_plugin(check, subject, exchange);
     check_spelling(check, &subject,
                    &(struct lq_spelt){exchange->name, true, NULL,

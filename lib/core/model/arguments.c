@@ -114,6 +114,17 @@ bool lq_is_builtin_exchange_type(const char *type)
     return lq_is_listed("direct, fanout, headers, topic", type);
 }
 
+bool lq_has_exchange_type(struct lq_version broker, const char *type)
+{
+    if (lq_str_equal(type, "x-local-random")) {
+        return lq_broker_does(broker, LQ_DOES_LOCAL_RANDOM_EXCHANGE);
+    }
+    if (lq_str_equal(type, "x-modulus-hash")) {
+        return lq_broker_does(broker, LQ_DOES_MODULUS_HASH_EXCHANGE);
+    }
+    return lq_is_builtin_exchange_type(type);
+}
+
 uint64_t lq_max_age_seconds(const char *text)
 {
     static const char units[] = "smhDMY";
@@ -125,4 +136,13 @@ uint64_t lq_max_age_seconds(const char *text)
         return 0;
     }
     return strtoull(text, NULL, 10) * seconds[unit - units];
+}
+
+bool lq_is_equivalent_age(struct lq_version broker, const char *a,
+                          const char *b)
+{
+    const uint64_t seconds = lq_max_age_seconds(a);
+
+    return !lq_broker_may(broker, LQ_DOES_COMPARES_AGE_AS_TEXT) &&
+           seconds > 0 && seconds == lq_max_age_seconds(b);
 }

@@ -23,7 +23,17 @@ bool lq_is_listed(const char *list, const char *word);
 /* Whether an exchange type needs no plugin on any version. */
 bool lq_is_builtin_exchange_type(const char *type);
 
+/*
+ * Whether a broker has an exchange type without a plugin. For an unknown
+ * version: whether every broker has it.
+ */
+bool lq_has_exchange_type(struct lq_version broker, const char *type);
+
 /* The value of a max-age such as "7D"; 0 if it is not valid. */
 uint64_t lq_max_age_seconds(const char *text);
+
+/* Whether a broker certainly takes two values of x-max-age as one duration. */
+bool lq_is_equivalent_age(struct lq_version broker, const char *a,
+                          const char *b);
 
 #endif

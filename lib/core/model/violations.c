@@ -295,11 +295,6 @@ struct lq_array lq_exchange_violations(struct lq_version broker,
     if (check.owner & OF_HASH_EXCHANGE) {
         check_excludes(&check, "hash-header", "hash-property");
     }
-    if (lq_has_prefix(type, "x-") &&
-        !lq_needs_archived_plugin(broker, exchange)) {
-        add(&check, LQ_NEEDS_PLUGIN, "type",
-            lq_format(arena, "not every broker has the type '%s'", type));
-    }
     return check.violations;
 }
 

@@ -135,6 +135,30 @@ static void compares_texts_and_booleans(void **state)
     assert_false(lq_is_same_value(&truth, &wrong));
 }
 
+static void newer_brokers_compare_ages_as_durations(void **state)
+{
+    static const struct {
+        const char *version;
+        const char *a;
+        const char *b;
+        bool equivalent;
+    } rows[] = {
+        {"4.3.6", "24h", "1D", true},  {"4.4", "60s", "1m", true},
+        {"4.3.6", "30D", "1M", true},  {"4.3.6", "365D", "1Y", true},
+        {"4.3.6", "12M", "1Y", false}, {"4.3.6", "25h", "1D", false},
+        {"4.3.6", "1d", "2d", false},  {"4.3.5", "24h", "1D", false},
+        {"4.3", "24h", "1D", false},   {NULL, "24h", "1D", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        if (lq_is_equivalent_age(lq_version_of(rows[i].version), rows[i].a,
+                                 rows[i].b) != rows[i].equivalent) {
+            fail_msg("row %zu", i);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +169,7 @@ int main(void)
         TEST(ignores_the_width_of_integers),
         TEST(distinguishes_types),
         TEST(compares_texts_and_booleans),
+        TEST(newer_brokers_compare_ages_as_durations),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
