@@ -145,5 +145,17 @@ fails 'broken and hazardous files fail' 'my broker/Definitions.JSON:1: ' \
 put definitions.json "$definitions"
 put broker.json '[]'
 args=broker.json fails 'a file of another name is always checked' broker.json:
+for option in '--fail-on, error' --fail-on=error '-q, --' "--ignore, \"LQ001:it's a *\""; do
+    put 'my broker/definitions.json' "$definitions"
+    put "-it's \$HOME/definitions.json" "$definitions"
+    put $'two\nlines/definitions.json' "$definitions"
+    args=$option passes "valid files pass with $option"
+done
+put 'my broker/definitions.json' "$hazardous"
+put -hazard-definitions.json "$hazardous"
+args='-qo, github' fails 'options reach each file' \
+    '::error file=my broker/definitions.json' '::error file=-hazard-definitions.json'
+put definitions.json "$definitions"
+args=--fail-on fails 'an option without its value does not hide the file' 'needs a value'
 
 done_testing
