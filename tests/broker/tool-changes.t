@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# The steps of lilyq-plan(1) change entries under Terraform and Kubernetes without a loss.
+# The steps of lilyq-tools(7) change entries under Terraform and Kubernetes without a loss.
 # The broker is real. `terraform` and `kubectl` are stand-ins; tool_stand_ins.py says why.
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"

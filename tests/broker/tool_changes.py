@@ -1,4 +1,4 @@
-"""Runs the commands of "Changing or removing entries" in lilyq-plan(1), for tool-changes.t."""
+"""Runs the commands of CHANGING OR REMOVING ENTRIES in lilyq-tools(7), for tool-changes.t."""
 
 import os
 import pathlib
@@ -11,21 +11,26 @@ import pika
 from harness import broker
 from harness.fixture import entry, run_cases
 
-PAGE = (pathlib.Path(__file__).parents[2] / "man/lilyq-plan.1").read_text()
+PAGE = (pathlib.Path(__file__).parents[2] / "man/lilyq-tools.7").read_text()
 DISPLAYS = re.findall(r"(?ms)^\.Bd -literal\n(.*?)^\.Ed",
-                      PAGE.partition(".Ss Changing or removing entries\n")[2].replace(r"\e", "\\"))
+                      PAGE.partition(".Sh CHANGING OR REMOVING ENTRIES\n")[2].replace(r"\e", "\\"))
+# Each step runs in a new shell, which needs the function that an earlier step has defined.
+FUNCTION = re.search(r"(?ms)^manifests\(\) .*?^}\n", "".join(DISPLAYS))[0]
+# What Kustomize's namePrefix does.
+ADD_PREFIX = "jq '.items[].metadata.name |= env.PREFIX + .'"
 TOOLS = ("terraform", "kubectl")
 # What a team runs that does not follow the steps, and for its first deployment.
 DEPLOY = {
     "terraform": "lilyq plan -o terraform --policies > lilyq.tf.json && terraform apply",
-    "kubectl": "lilyq plan -o kubernetes --cluster rabbit --policies | kubectl apply -f -"}
+    "kubectl": "lilyq plan -o kubernetes --cluster rabbit --policies | "
+               f"{ADD_PREFIX} | kubectl apply -f -"}
 SHORT, LONG = 8000, 300000  # delays in ms: sync waits for the first, and not for the second
 
 
 class Team:
     """A directory with a file of entries and the state of one tool, which has deployed it.
 
-    Quorum queues are deployed with policies, and classic ones without.
+    Quorum queues are deployed with policies and a namePrefix, and classic ones with neither.
     """
 
     def __init__(self, test, name, tool, queue_type, entries):
@@ -49,17 +54,18 @@ class Team:
 
     def run(self, commands, succeeds=True):
         """Run shell commands, and return all that they print. `--yes` answers sync's question."""
-        commands = commands.replace("lilyq sync", "lilyq sync --yes")
+        commands = FUNCTION + commands.replace("lilyq sync", "lilyq sync --yes")
         if self.queue_type == "classic":
             commands = commands.replace(" --policies", "")
         address = f"{broker.setting('USER')}@{broker.HOST}:{broker.setting('PORT')}"
         environment = {
             **os.environ, "OWNER": self.name,
+            "PREFIX": f"{self.name}-" if self.queue_type == "quorum" else "",
             "LILYQ_URL": f"amqp://{address}/{self.test.vhost.name}",
             "LILYQ_PASSWORD": broker.setting("PASSWORD"),
             "LILYQ_MANAGEMENT_URL": f"http://{broker.HOST}:{broker.setting('API_PORT')}"}
         result = subprocess.run(
-            ["bash", "-o", "pipefail", "-c", commands], cwd=self.file.parent, env=environment,
+            ["bash", "-c", commands], cwd=self.file.parent, env=environment,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
             timeout=2 * broker.PATIENCE, check=False)
         assert (result.returncode == 0) == succeeds, f"{commands}\n{result.stdout}"
@@ -76,6 +82,7 @@ class Team:
     def delete_resources(self, kind, name, succeeds=True):
         """Delete the Kubernetes resources of a kind that old.ini gives for one entry."""
         return self.run(f"lilyq plan -o kubernetes --cluster rabbit --only {name} old.ini | "
+                        f"{ADD_PREFIX} | "
                         f"jq '.items[] | select(.kind == \"{kind}\")' | kubectl delete -f -",
                         succeeds)
 
@@ -128,6 +135,8 @@ def every_change_keeps_retries_and_neighbour(test, tool, queue_type):
     team = Team(test, "sales", tool, queue_type,
                 {"audit": retried(SHORT), **dict.fromkeys(new, retried(SHORT, "work"))})
     team.write(new)
+    if tool == "terraform":
+        team.run("lilyq plan -o terraform --policies > lilyq.tf.json")
     for number, step in enumerate((team.adopt, team.release, team.sync)):
         for name in new:
             test.fill([2 * number], "work", name)
@@ -170,6 +179,51 @@ def steps_stop_while_a_removed_entry_has_retries(test, tool):
     team.finish()
     assert not test.vhost.topology().policies
     assert_in_service(neighbour)
+
+
+def release_fails_for_wrong_input(test, tool, mistake, complaint):
+    team = remove_with_retries(test, tool, "quorum")
+    state = team.file.with_name("state.json")
+    deployed = state.read_text()
+    assert complaint in team.run(f"{mistake}\n{team.release}", succeeds=False)
+    assert state.read_text() == deployed
+
+
+def terraform_destroys_nothing_after_a_wrong_old_file(test):
+    neighbour = neighbour_of(test, "terraform", "classic")
+    team = Team(test, "sales", "terraform", "classic",
+                {"audit": retried(100), "jobs": retried(100, "work")})
+    team.write({"jobs": retried(100, "work")})
+    team.run("mv old.ini deployed.ini && cp lilyq.ini old.ini")
+    for step in (team.adopt, team.release, team.sync):
+        team.run(step)
+    assert team.run(team.take_over, succeeds=False).endswith("false\n")
+    for step in ("mv deployed.ini old.ini", team.release):
+        team.run(step)
+    team.finish()
+    assert_in_service(neighbour)
+
+
+def new_queues_stay_protected_when_the_operator_declares_again(test, count):
+    names = [letter * 150 for letter in "bcdefgh"[:count]]
+    team = Team(test, "sales", "kubectl", "quorum", dict.fromkeys(names, retried(100)))
+    # With many entries, the added entry moves queues from one policy to the next.
+    team.write({"added" * 30: retried(200), **dict.fromkeys(names, retried(100)),
+                names[0]: retried(200, routing_key="new")})
+    for step in (team.adopt, team.release, team.sync, "kubectl rollout restart"):
+        team.run(step)
+    topology = test.vhost.topology()
+    patterns = [pattern for pattern, definition in topology.policies.values()
+                if "dead-letter-strategy" in definition]
+    assert (len(patterns) > 1) == (count > 1), patterns
+    for queue in topology.queues:
+        if not queue.endswith(".dlq.v2"):
+            assert re.search("|".join(patterns).replace(r"\z", "$"), queue), queue
+    sync_again = team.sync.replace("lilyq sync", "lilyq sync --against old.ini")
+    for step in (sync_again, "kubectl rollout restart", team.take_over, team.take_over):
+        team.run(step)
+    assert not is_routed(test, "shop", names[0])
+    team.run('lilyq diff --owner "$OWNER" --policies')
 
 
 def control_loses_retries_and_neighbour_without_the_steps(test, tool):
@@ -216,6 +270,10 @@ if __name__ == "__main__":
         *((every_change_keeps_retries_and_neighbour, tool, queue_type)
           for tool in TOOLS for queue_type in ("quorum", "classic")),
         *((steps_stop_while_a_removed_entry_has_retries, tool) for tool in TOOLS),
+        *((release_fails_for_wrong_input, tool, "rm old.ini", "old.ini") for tool in TOOLS),
+        (release_fails_for_wrong_input, "kubectl", "PREFIX=", "not found"),
+        (terraform_destroys_nothing_after_a_wrong_old_file,),
+        *((new_queues_stay_protected_when_the_operator_declares_again, count) for count in (1, 7)),
         *((control_loses_retries_and_neighbour_without_the_steps, tool) for tool in TOOLS),
         (control_cannot_update_or_delete_an_unreleased_queue_resource,),
         (names_repair_overwritten_policies,)]))

@@ -2,10 +2,11 @@
 
 Terraform's provider cyrilgdn/rabbitmq has no package, and RabbitMQ's messaging topology operator
 needs a Kubernetes cluster. So this program sends the test broker the requests that their source
-code sends. It knows only the commands of lilyq-plan(1), and keeps its resources in ./state.json.
+code sends. It knows only the commands of lilyq-tools(7), and keeps its resources in ./state.json.
 Unlike the operator, it has finished its work when it exits.
 """
 
+import contextlib
 import json
 import pathlib
 import subprocess
@@ -36,22 +37,31 @@ def declare(path, body):
     broker.api("POST" if path.startswith("bindings/") else "PUT", path, body)
 
 
-def delete(path, body):
-    """Neither tool checks what else goes with an object, or minds if it is gone."""
+@contextlib.contextmanager
+def ignoring_missing():
+    """Go on if a request names an object that does not exist."""
     try:
-        broker.api("DELETE", f"{path}/{body['routing_key']}" if "routing_key" in body else path)
+        yield
     except broker.ApiError as error:
         if ": 404 " not in str(error):
             raise
 
 
+def delete(path, body):
+    """Neither tool checks what else goes with an object, or minds if it is gone."""
+    with ignoring_missing():
+        broker.api("DELETE", f"{path}/{body['routing_key']}" if "routing_key" in body else path)
+
+
 def terraform(state, *arguments):
-    """Run `state rm ADDRESS...` or `apply`."""
+    """Run `state rm ADDRESS...`, `plan -out=FILE`, `show -json FILE` or `apply`."""
     if arguments[:2] == ("state", "rm"):
-        for address in arguments[2:]:
-            del state[address]
+        if not [state.pop(address) for address in arguments[2:] if address in state]:
+            sys.exit("no matching objects")
         return
-    assert arguments == ("apply",), arguments
+    if arguments[:2] == ("show", "-json"):
+        print(pathlib.Path(arguments[2]).read_text(encoding="utf-8"))
+        return
     resources = json.loads(pathlib.Path("lilyq.tf.json").read_text(encoding="utf-8"))["resource"]
     addresses = [f"{kind}.{name}" for each in resources for kind in each for name in each[kind]]
     objects = objects_of("terraform", [{"resource": [each]} for each in resources])
@@ -59,9 +69,18 @@ def terraform(state, *arguments):
     changed = [address for address in state if state[address] != wanted.get(address)]
     if any(address.startswith("rabbitmq_queue.") for address in wanted.keys() & changed):
         sys.exit("prevent_destroy forbids replacing a queue")
-    for address in changed:
-        if not (address in wanted and address.startswith("rabbitmq_policy.")):
-            delete(*state.pop(address))
+    deleted = [address for address in changed
+               if not (address in wanted and address.startswith("rabbitmq_policy."))]
+    if arguments[0] == "plan":
+        changes = [{"type": address.partition(".")[0], "change": {"actions": [action]}}
+                   for action, group in (("delete", deleted), ("create", wanted.keys() - state))
+                   for address in group]
+        pathlib.Path(arguments[1].removeprefix("-out=")).write_text(
+            json.dumps({"resource_changes": changes}), encoding="utf-8")
+        return
+    assert arguments == ("apply",), arguments
+    for address in deleted:
+        delete(*state.pop(address))
     for address, target in wanted.items():
         if state.get(address) != target:
             declare(*target)
@@ -83,18 +102,24 @@ def finalize(resource):
 
 
 def kubectl(state, verb, *arguments):
-    """Run `apply -f FILE`, `delete -f FILE`, or `rollout restart` for the operator."""
+    """Run `apply`, `get` or `delete` with `-f FILE`, or `rollout restart` for the operator."""
     if (verb, *arguments) == ("rollout", "restart"):
         for resource in state.values():
-            declare(*resource["object"])
+            with ignoring_missing():  # the queue of a former binding may be gone
+                declare(*resource["object"])
         return
-    option, file = arguments
-    assert verb in ("apply", "delete") and option == "-f", (verb, option)
-    text = sys.stdin.read() if file == "-" else pathlib.Path(file).read_text(encoding="utf-8")
+    assert verb in ("apply", "get", "delete"), verb
+    text = "".join(
+        sys.stdin.read() if file == "-" else pathlib.Path(file).read_text(encoding="utf-8")
+        for option, file in zip(arguments, arguments[1:]) if option == "-f")
     items = jq(text, "--slurp", "map((.items // [.])[])")
     names = [f"{item['kind']}/{item['metadata']['name']}" for item in items]
+    if verb != "apply" and "--ignore-not-found" not in arguments and names - state.keys():
+        sys.exit(f"not found: {names - state.keys()}")
+    if verb == "get":
+        return
     if verb == "delete":
-        for name in names:
+        for name in filter(state.get, names):
             finalize(state[name])
             del state[name]
         return
