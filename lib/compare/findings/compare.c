@@ -341,9 +341,6 @@ bool lq_diff_needs_figures(const struct lq_topology *plan,
                            const struct lq_live *live,
                            const struct lq_diff *diff)
 {
-    if (lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
-        return false;
-    }
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const finding = lq_diff_at(diff, i);
         const enum lilyq_finding kind = lq_finding_kind(finding->code);

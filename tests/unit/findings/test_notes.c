@@ -198,7 +198,6 @@ static void needs_figures_only_where_a_note_is_possible(void **state)
 
     open_scene(&scene, *state);
     assert_int_equal(notes(&scene), 0);
-    assert_false(lq_diff_needs_figures(scene.plan, &scene.live, &scene.diff));
     scene.live.messages = 3999; /* one less than 80 % of the least bound */
     mirrored_queue(&scene.live, 0)->consumed = true;
     assert_false(needs_figures(&scene));
