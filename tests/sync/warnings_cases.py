@@ -150,11 +150,29 @@ def advises_no_migrate_for_a_key_that_moves(test):
     assert "no longer reach queue 'jobs'" in said and "both keys" not in said, said
 
 
+def deletes_a_policy_that_only_the_former_buckets_have_needed(test):
+    """With such names, the former and the new buckets together need a third pattern."""
+    def document(letters, delay):
+        return POLICIES + "".join(
+            entry(letter * 150, routing_key=letter, queue_type="quorum", retry_attempts=1,
+                  retry_backoff_millis=delay) for letter in letters)
+
+    deploy(test, document("abcdefg", 1000))
+    edited, third = document("abcdefgh", 1500), "lilyq-at-least-once-3"
+    steps = lilyq(test, edited, "sync", "-n", "-o", "json", status=3).stdout
+    assert third in steps, steps
+    save(test, "steps.json", steps)
+    lilyq(test, edited, "sync", "--steps", "steps.json")
+    assert third not in test.vhost.topology().policies
+    lilyq(test, edited, "diff")
+
+
 if __name__ == "__main__":
     REPLACED = {"max_priority": 5}
     raise SystemExit(run_cases([
         *((advises_migrate_for_a_changed_key, kind) for kind in ("entries", "definitions")),
         (advises_no_migrate_for_a_key_that_moves,),
+        (deletes_a_policy_that_only_the_former_buckets_have_needed,),
         *((warns_of_a_route_by_headers, kind) for kind in ("queue", "exchange")),
         *((warns_if_a_queue_loses_a_route, edit) for edit in ROUTES),
         *((warns_of_no_route_of_a_queue_that_leaves, backlog) for backlog in (0, 2)),

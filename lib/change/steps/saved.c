@@ -271,8 +271,13 @@ static const char *judge_planned(const struct lq_changes *saved,
                    ? NULL
                    : "that is not listed";
     }
+    /* `last` shows that this run has planned the creation, from the same files
+     */
+    const bool undoes_creation = then->last && !then->before && !change->after;
+
     /* a policy of entries follows its queues until it goes with the last */
-    if (!then->after && lq_str_equal(change->kind, "policy") &&
+    if ((!then->after || undoes_creation) &&
+        lq_str_equal(change->kind, "policy") &&
         lq_has_prefix(change->name, LQ_OWN_POLICY_PREFIX)) {
         return NULL;
     }
