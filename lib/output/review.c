@@ -197,12 +197,12 @@ static const struct risk risks[] = {
      "duplicates",
      .announced = false /* a warning names the connections */},
     {"former-consumers", is_bucket_unbound,
-     "consumers with the former configuration stop at their next retry, so "
+     "consumers with the former configuration stop or lose their retries, so "
      "restart them first",
      .prunes = true,
      .brief = {.harm = LQ_HARM_OTHER,
                "consumers that still use ",
-               " stop at their next retry, so restart them first"}},
+               " stop or lose their retries, so restart them first"}},
     {"declarations", replaces,
      "applications that declare a queue themselves need the new arguments, "
      "or fail with 406 PRECONDITION_FAILED",
@@ -336,7 +336,7 @@ static bool is_held(const struct risk *risk, const struct lq_change_plan *plan)
 
 /* What becomes of "former-consumers" while the new buckets are missing. */
 #define BUCKETS_FIRST                                                          \
-    " stop at their next retry, so first add the new buckets and then "        \
+    " stop or lose their retries, so first add the new buckets and then "      \
     "restart the consumers, as lilyq-apply(1) shows"
 
 /* A risk in the words that suit a plan. */

@@ -80,8 +80,8 @@ shows_a_dry_run() {
       9  delete queue 'orders.created.retry.v2.4000ms'
 
 What to know
-  ! consumers that still use 'orders.created.retry.v2.1000ms' and 2 more stop at
-    their next retry, so restart them first
+  ! consumers that still use 'orders.created.retry.v2.1000ms' and 2 more stop or
+    lose their retries, so restart them first
 lilyq: would take 9 steps on rabbit:5672 vhost '/'
 lilyq: to delete 3 bindings, 3 queues, use '--expect 3 --max-steps 9'
 END

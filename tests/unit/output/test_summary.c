@@ -120,7 +120,7 @@ static struct row rows[] = {
      .rest = "What to know\n"
              "  ! consumers that still use 'a.retry.v2.16000ms', "
              "'a.retry.v2.2000ms' and 3\n"
-             "    more stop at their next retry, so restart them first\n"
+             "    more stop or lose their retries, so restart them first\n"
              "\n"
              "This takes about 3 s.\n"},
     {"a replaced main queue is no new entry", .before = "a retries=2",
