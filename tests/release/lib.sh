@@ -131,6 +131,7 @@ restore_state() {
     release_vhost
     api POST "definitions/$vhost" "@$1/killed.json"
     for file in "$1"/*.jsonl; do
+        [[ -f $file ]] || continue # every queue was empty
         queue=${file##*/}
         must dlq restore --expect "$(wc -l <"$file")" --dlq "${queue%.jsonl}" \
             --journal "$(mktemp -u -p "$tmp")" "$file"

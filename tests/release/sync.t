@@ -22,6 +22,27 @@ finishes() {
     is "$(api GET "policies/$vhost" | jq -r '.[].name')" billing 'or a temporary policy'
 }
 
+# The broker has the rescue mark of a copy, and "billing" lacks the copy's messages.
+check_rescue_mark() {
+    local -r file=$(echo purged/lilyq-rescue-*)
+    local -r advice="dlq restore /var/lib/lilyq/${file##*/}"
+    run "$lilyq" diff purged/new.json
+    like "$status $out" "^3 .*$advice" 'diff reads the rescue mark of a copy'
+    run "$lilyq" sync --yes "${options[@]}" purged/new.json
+    like "$status $err" "^3 .*$advice" 'and so does sync'
+
+    jq 'del((.queues, .bindings)[] | select((.name // .destination) == "billing"))' \
+        purged/new.json >without.json
+    run "$lilyq" diff "${options[@]}" without.json
+    has "$out" "$advice" 'its owner is told even if the queue has left the file'
+    run "$lilyq" diff --owner release-audit without.json
+    hasnt "$out" "$advice" 'another owner is not'
+
+    run "$lilyq" dlq restore --expect 6 "$file"
+    is "$status $(events billing | wc -w)" '0 6' 'the copy is restored'
+    hasnt "$(api GET "definitions/$vhost")" x-lilyq-rescue 'which deletes the mark'
+}
+
 consumer=
 for stored in "$releases"/*/synced; do
     name=${stored%/*} name=${name##*/}
@@ -44,6 +65,7 @@ for stored in "$releases"/*/synced; do
 
         [[ -f $case/killed.json ]] || continue
         restore_state "$case"
+        [[ $case != purged ]] || check_rescue_mark
         if [[ $case == live ]]; then
             run "$lilyq" sync --yes --live --attach-timeout 1s live/new.json
             is "$status $(billing_type) $(events billing | tr ' ' '\n' | sort -u | xargs)" \
