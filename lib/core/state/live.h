@@ -60,10 +60,10 @@ struct lq_live_exchange {
 struct lq_live_queue {
     const char *name;
     const char *type; /* "classic", "quorum", ...; NULL: unknown */
-    enum lq_live_flag durable;
-    enum lq_live_flag auto_delete;
-    enum lq_live_flag exclusive;
     /* Bits, because a state may have a million queues. */
+    enum lq_live_flag durable : 8;
+    enum lq_live_flag auto_delete : 8;
+    enum lq_live_flag exclusive : 8;
     bool consumed : 1;       /* LQ_LIVE_HAS_SUMS: it has consumers */
     bool counted : 1;        /* messages and consumers are known */
     bool has_statistics : 1; /* the reading itself has shown both */
