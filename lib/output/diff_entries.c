@@ -100,6 +100,9 @@ struct lq_diff lq_diff_by_entry(const struct lq_diff *diff,
             }
         }
     }
+    if (entries.count == 0) { /* a copy would only double the memory */
+        return *diff;
+    }
     for (size_t i = 0; found && i < count; ++i) {
         const struct entry_findings *const entry = found[i];
         struct lq_finding shown = findings[i];
