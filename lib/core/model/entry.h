@@ -36,6 +36,12 @@ struct lq_entry {
     uint64_t quoted;    /* names that stood in quotes, which are taken off */
     struct lq_place place;          /* of the entry itself */
     unsigned lines[LQ_FIELD_COUNT]; /* of each given field; 0: not known */
+    bool in_lily_file; /* it was read from TOML, which Lily reads too */
+    /*
+     * The file says external, so the consumers declare nothing, but
+     * `manage_external` has made `topology_ownership` managed.
+     */
+    bool is_managed_external;
 };
 
 static inline uint64_t lq_field_bit(enum lq_entry_field field)

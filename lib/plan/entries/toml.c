@@ -184,6 +184,7 @@ static void load_values(const struct toml_reader *reader)
             }
         }
         locate(reader, &entry->place);
+        entry->in_lily_file = true;
     }
     load_connections(reader, consumer);
 }
