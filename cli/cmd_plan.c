@@ -246,7 +246,9 @@ static enum exit_code run_command(struct invocation *invocation)
     /* whoever loads the plan must not declare external entries either */
     if (code == EXIT_DONE && declares && planned.external > 0) {
         report_warning(
-            invocation, "%s not in the %s: others declare external entries",
+            invocation,
+            "%s not in the %s: others declare external entries, unless "
+            "lilyq.ini has 'manage_external = yes' in [broker]",
             lq_counted(invocation->arena, planned.external, "external entry"),
             declares);
     }

@@ -277,7 +277,11 @@ void policy_options_tell(const struct invocation *invocation,
             !is_given(invocation, &option_dlq_retention, "dlq_retention")) {
             report_warning(invocation,
                            "no queue is both quorum and framework_managed, so "
-                           "there are no policies");
+                           "there are no policies%s",
+                           planned.external > 0
+                               ? "; external entries count only with "
+                                 "'manage_external = yes'"
+                               : "");
         }
         return;
     }

@@ -4,6 +4,7 @@
 #include "compare/findings/amqp.h"
 #include "compare/findings/answer.h"
 #include "compare/findings/defined.h"
+#include "compare/findings/external.h"
 #include "core/base/text.h"
 
 /* Turns findings into outcomes, in the order of the plan. */
@@ -271,6 +272,7 @@ static enum lq_status compare_broker(struct lq_job *job)
     if (status != LQ_NOMEM) {
         take_denials(job, &found);
         take_all(job, &found.diff);
+        lq_warn_external(&found.diff, job->stages.diags);
     }
     return status;
 }
@@ -287,6 +289,8 @@ static enum lq_status compare_live(struct lq_job *job)
         lq_diff_advise(job->plan, job->options->live, job->stages.diags->arena,
                        &diff);
         take_all(job, &diff);
+        lq_warn_external_drift(job->plan, job->options->live,
+                               job->stages.diags);
     }
     return status;
 }

@@ -11,6 +11,7 @@
 #include "compare/findings/amqp.h"
 #include "compare/findings/chosen.h"
 #include "compare/findings/defined.h"
+#include "compare/findings/external.h"
 #include "compare/findings/listed.h"
 #include "compare/findings/reported.h"
 #include "compare/findings/unfinished.h"
@@ -226,6 +227,7 @@ static enum lq_status compare_over_amqp(struct vhost_diff *job,
     if (status == LQ_OK) {
         job->drift.vhost = client->vhost;
         job->drift.source = lq_connection_address(arena, client->amqp.used);
+        lq_warn_external(&job->drift.diff, job->diags);
         lq_probe_unfinished(job->vhost->plan, stages.broker, client->hooks,
                             job->diags);
         status = lq_own_policies_at(job->vhost->entries, NULL, source->policies,
@@ -414,6 +416,9 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
     }
     /* no finding names these, or none says how to get their messages back */
     lq_warn_unplanned_temporaries(job->vhost->plan, &job->live, job->diags);
+    if (status == LQ_OK && job->live.arena) {
+        lq_warn_external_drift(job->vhost->plan, &job->live, job->diags);
+    }
     if (status == LQ_OK && !request->wanted->records) {
         status = check_compared(job);
     }

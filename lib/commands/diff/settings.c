@@ -4,27 +4,15 @@
 #include "core/base/text.h"
 #include "core/base/yes.h"
 #include "core/policy/options.h"
+#include "plan/entries/deployment.h"
 #include "plan/entries/owner.h"
 #include "plan/entries/removals.h"
 
 #include <string.h>
 
-/* The section that decides a key: the environment's, or else [broker]. */
-static const struct lq_broker_settings *
-section_with(const struct lq_config *config, size_t key)
-{
-    for (const struct lq_broker_settings *at = config->broker.next; at;
-         at = at->next) {
-        if (at->lines[key] &&
-            lq_str_equal_or_null(at->environment, config->environment)) {
-            return at;
-        }
-    }
-    return &config->broker;
-}
-
 /* The value of a key of [broker] as it is written; 0 or NULL without it. */
-#define SETTING(config, key) (section_with(config, LQ_BROKER_KEY_##key)->key)
+#define SETTING(config, key)                                                   \
+    (lq_config_section(config, LQ_BROKER_KEY_##key)->key)
 
 /* Whether a key of [broker] that takes yes or no says yes. */
 #define SAYS_YES(config, key)                                                  \

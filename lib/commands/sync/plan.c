@@ -11,6 +11,7 @@
 #include "change/steps/amqp10.h"
 #include "change/steps/deployed.h"
 #include "change/steps/publishers.h"
+#include "compare/findings/external.h"
 #include "compare/findings/unfinished.h"
 #include "compare/vhosts/choose.h"
 #include "core/base/text.h"
@@ -267,6 +268,10 @@ static enum lq_status plan_migration(struct lq_steps_run *run,
             lq_wanted_lists_default_type(&run->wanted, part->vhost.name)};
     enum lq_status status = lq_run_hide_first_shovels(run, part);
 
+    /* in a sync, the checks of apply give this warning */
+    if (!run->apply) {
+        lq_warn_external_drift(part->vhost.plan, &part->before, run->diags);
+    }
     status = status == LQ_OK ? lq_migrate_plan(part->migration) : status;
     /* a refusal names the broker too */
     if (status == LQ_OK || status == LQ_REFUSED) {

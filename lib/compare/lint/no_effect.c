@@ -3,6 +3,7 @@
 #include "core/base/text.h"
 #include "core/base/yes.h"
 #include "core/policy/own_policies.h"
+#include "plan/entries/deployment.h"
 #include "plan/entries/value.h"
 
 /* Whether a section counts in this run: [broker], or the chosen environment. */
@@ -54,6 +55,17 @@ static struct policy_use find_use(const struct lq_key_check *check,
     return use;
 }
 
+/* Whether any environment has its own value of 'manage_external'. */
+static bool varies_external(const struct lq_config *config)
+{
+    const struct lq_broker_settings *at = config->broker.next;
+
+    while (at && !at->lines[LQ_BROKER_KEY_manage_external]) {
+        at = at->next;
+    }
+    return at != NULL;
+}
+
 /* What a key of the policies lacks to have an effect, or NULL. */
 static const char *find_lack(const struct lq_key_check *check,
                              const struct lq_broker_settings *section,
@@ -62,7 +74,8 @@ static const char *find_lack(const struct lq_key_check *check,
     const struct policy_use use = find_use(check, section);
     const uint64_t varying =
         section->environment ? 0 : check->config->environment_fields;
-    bool has_dlq = varying & lq_field_bit(LQ_TOPOLOGY_OWNERSHIP);
+    bool has_dlq = (varying & lq_field_bit(LQ_TOPOLOGY_OWNERSHIP)) ||
+                   (!section->environment && varies_external(check->config));
     const bool has_quorum = has_dlq ||
                             (varying & lq_field_bit(LQ_QUEUE_TYPE)) ||
                             lq_has_quorum_dlq(check->entries);
@@ -72,7 +85,10 @@ static const char *find_lack(const struct lq_key_check *check,
     }
     if (!has_dlq && key != LQ_BROKER_KEY_policy_name &&
         key != LQ_BROKER_KEY_broker_version) {
-        return "an entry that is framework_managed";
+        return check->entries->logical_count > 0
+                   ? "an entry that is framework_managed, or "
+                     "'manage_external = yes'"
+                   : "an entry that is framework_managed";
     }
     if (!use.is_intended) {
         return "'policies = yes' or '--policies'";
@@ -107,6 +123,36 @@ static void check_sections(const struct lq_key_check *check,
                            lq_keys[key].name, lack);
             }
         }
+    }
+}
+
+static void check_manage_external(const struct lq_key_check *check)
+{
+    const enum lq_broker_key key = LQ_BROKER_KEY_manage_external;
+    const struct lq_config *const config = check->config;
+    const struct lq_broker_settings *const section =
+        lq_config_section(config, key);
+    const char *const label = lq_broker_label(check->diags->arena, section);
+    bool is_used =
+        !section->environment &&
+        (config->environment_fields & lq_field_bit(LQ_TOPOLOGY_OWNERSHIP));
+
+    for (size_t i = 0; !is_used && i < check->entries->logical_count; ++i) {
+        is_used = check->entries->logicals[i].entry->is_managed_external;
+    }
+    if (lq_owners_differ_on_external(config)) {
+        lq_warning(check->diags, &section->place,
+                   "%s 'manage_external' differs from that of another owner, "
+                   "so it is not used",
+                   label);
+    } else if (!is_used &&
+               lq_is_yes(lq_keys[key].choices[section->manage_external])) {
+        lq_warning(check->diags,
+                   &(struct lq_place){.file = section->place.file,
+                                      .line = section->lines[key]},
+                   "%s 'manage_external' has no effect without an entry whose "
+                   "topology_ownership is external",
+                   label);
     }
 }
 
@@ -191,6 +237,7 @@ void lq_warn_no_effect(const struct lq_key_check *check)
 
     check_sections(check, &config->broker);
     check_sections(check, config->other_brokers);
+    check_manage_external(check);
     lq_fill_defaults(&blank, check->diags->arena);
     for (enum lq_entry_field field = LQ_RETRY_BACKOFF_MILLIS;
          ignores && field <= LQ_RETRY_JITTER_RATIO; ++field) {

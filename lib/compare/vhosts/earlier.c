@@ -4,6 +4,7 @@
 #include "core/base/file.h"
 #include "core/base/text.h"
 #include "core/json/parse.h"
+#include "plan/entries/deployment.h"
 #include "plan/entries/directory.h"
 #include "plan/v2/plan.h"
 
@@ -55,6 +56,28 @@ static enum lq_status add_definitions(struct lq_earlier *earlier,
     return status;
 }
 
+/*
+ * TOML and JSON cannot have [broker]. If the present input keeps its sections
+ * in a file without entries, they hold for such an earlier document too.
+ */
+static void take_present_settings(struct lq_config *earlier,
+                                  const struct lq_config *present,
+                                  struct lq_arena *arena)
+{
+    const struct lq_entry *const entries = present->entries.items;
+    const char *const file = lq_config_settings_file(present, arena);
+
+    if (!earlier->has_queue_list && earlier->definitions.count == 0) {
+        return;
+    }
+    for (size_t i = 0; i < present->entries.count; ++i) {
+        if (lq_str_equal_or_null(entries[i].place.file, file)) {
+            return;
+        }
+    }
+    earlier->broker = present->broker;
+}
+
 static enum lq_status plan_entries(struct lq_earlier *earlier,
                                    const struct lq_document *document)
 {
@@ -69,6 +92,11 @@ static enum lq_status plan_entries(struct lq_earlier *earlier,
         document->text
             ? lq_load_text(&config, document, &own)
             : lq_load_file(&config, document->name, document->input, &own);
+    /* a directory, which has no text, would have its own lilyq.ini */
+    if (document->text) {
+        take_present_settings(&config, earlier->wanted->config, own.arena);
+    }
+    lq_set_deployment(&config, &config.entries, own.arena);
     if (status != LQ_NOMEM) {
         status = lq_worse(status, lq_plan_build(config.entries.items,
                                                 config.entries.count, &own,

@@ -14,6 +14,7 @@ static bool read_file(const struct lq_config *model, const char *path,
     struct lq_config config;
     struct lq_wanted wanted = {
         .config = &config,
+        .settings = model,
         .definitions = {.all_vhosts = true, .earlier = true}};
     struct lq_diags unheard;
     struct lq_file_text text;

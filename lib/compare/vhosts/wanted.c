@@ -2,6 +2,7 @@
 
 #include "compare/records/records.h"
 #include "core/base/text.h"
+#include "plan/entries/deployment.h"
 #include "plan/entries/removals.h"
 #include "plan/v2/plan.h"
 
@@ -213,6 +214,11 @@ enum lq_status lq_wanted_plan(struct lq_wanted *wanted, struct lq_diags *diags)
     const struct lq_config *const config = wanted->config;
     const struct lq_topology *plan = NULL;
     struct lq_vhost *vhost = &wanted->first;
+    const struct lq_config *const settings =
+        wanted->settings ? wanted->settings : config;
+
+    lq_set_deployment(settings, &config->entries, diags->arena);
+    lq_set_deployment(settings, &config->unread_entries, diags->arena);
     enum lq_status status = lq_plan_build(config->entries.items,
                                           config->entries.count, diags, &plan);
 

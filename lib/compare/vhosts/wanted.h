@@ -20,6 +20,8 @@ struct lq_vhost {
 struct lq_wanted {
     /* Set by the caller. */
     const struct lq_config *config;
+    /* The input whose [broker] counts for the entries; NULL: `config`. */
+    const struct lq_config *settings;
     /* Names the deployment, and so goes into each plan; or NULL. */
     const char *owner;
     const struct lq_skipped_file *skipped; /* for each plan too; or NULL */

@@ -38,6 +38,17 @@ const char *lq_entry_label(struct lq_arena *arena, const struct lq_entry *entry)
     return lq_format(arena, "[queue:%s]", lq_shown(arena, name));
 }
 
+const char *lq_broker_section(const struct lq_entry *entry,
+                              struct lq_arena *arena)
+{
+    const char *const file = entry->deployment.settings_file;
+
+    if (!file || lq_str_equal_or_null(file, entry->place.file)) {
+        return "[broker]";
+    }
+    return lq_format(arena, "[broker] of %s", file);
+}
+
 enum lq_status lq_entry_error(struct lq_diags *diags,
                               const struct lq_entry *entry,
                               enum lq_entry_field field, const char *format,

@@ -18,6 +18,15 @@ enum lq_entry_field {
     LQ_FIELD_COUNT
 };
 
+/* What the [broker] sections of a run say about deploying an entry. */
+struct lq_entry_deployment {
+    /* The file that has, or is to get, [broker]; NULL: the entry's own. */
+    const char *settings_file;
+    bool manages_external; /* 'manage_external' is yes */
+    bool has_external_key; /* 'manage_external' is set, to yes or no */
+    bool has_policies;     /* 'policies' is yes */
+};
+
 /*
  * One logical queue as its owner wrote it, defaults filled in. Single-field
  * rules (type, range, identity) were checked by whoever filled it; a field
@@ -42,6 +51,7 @@ struct lq_entry {
      * `manage_external` has made `topology_ownership` managed.
      */
     bool is_managed_external;
+    struct lq_entry_deployment deployment; /* see entries/deployment.h */
 };
 
 static inline uint64_t lq_field_bit(enum lq_entry_field field)
@@ -83,6 +93,13 @@ struct lq_place lq_field_place(const struct lq_entry *entry,
 /* "[queue:NAME]", printable, to begin a message. */
 const char *lq_entry_label(struct lq_arena *arena,
                            const struct lq_entry *entry);
+
+/*
+ * Where advice tells the user to set a key for an entry's deployment:
+ * "[broker]", or "[broker] of lilyq.ini" if that is not the entry's own file.
+ */
+const char *lq_broker_section(const struct lq_entry *entry,
+                              struct lq_arena *arena);
 
 /*
  * Adds the error "[queue:NAME] text" at the place of a field of the entry;

@@ -7,6 +7,16 @@
 
 #include <string.h>
 
+bool lq_has_lily_entries(const struct lq_topology *plan)
+{
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        if (plan->logicals[i].entry->in_lily_file) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct lq_queue lq_entry_queue(const struct lq_logical *logical,
                                enum lq_role role, const char *name)
 {
@@ -194,7 +204,11 @@ void lq_check_former_names(const struct lq_topology *plan,
                                   diags);
         } else if (first && queue->ownership == LQ_EXTERNAL) {
             lq_refuse_former_name(
-                queue, "but lilyq does not rename an external queue", diags);
+                queue,
+                queue->logical ? "but lilyq does not rename an external queue "
+                                 "without 'manage_external = yes'"
+                               : "but lilyq does not rename an external queue",
+                diags);
         }
     }
     for (size_t i = 0; renamed.count > 0 && i < plan->queue_count; ++i) {

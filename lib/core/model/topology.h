@@ -247,6 +247,10 @@ static inline enum lq_ownership lq_owner(const struct lq_logical *logical)
     return logical->entry->topology_ownership;
 }
 
+/* Whether any entry is from Lily's file, where Lily refuses lilyq's own keys.
+ */
+bool lq_has_lily_entries(const struct lq_topology *plan);
+
 /* A queue of an entry, without its flags and arguments. */
 struct lq_queue lq_entry_queue(const struct lq_logical *logical,
                                enum lq_role role, const char *name);

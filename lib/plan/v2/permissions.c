@@ -13,7 +13,23 @@ struct collector {
     struct lq_arena *arena;
     struct lq_grants *grants;
     struct lq_map names;
+    enum lilyq_role role;
 };
+
+/*
+ * Whether the role declares an object. 'manage_external' makes lilyq declare
+ * an external entry, but the consumer still only checks that it exists.
+ */
+static bool is_declared(const struct collector *collector,
+                        enum lq_ownership ownership,
+                        const struct lq_logical *logical)
+{
+    if (collector->role == LILYQ_CONSUMER && logical &&
+        logical->entry->is_managed_external) {
+        return false;
+    }
+    return ownership == LQ_FRAMEWORK_MANAGED;
+}
 
 static void add(struct collector *collector, enum lq_access access,
                 const char *name)
@@ -26,7 +42,8 @@ static void add_declarations(struct collector *collector,
                              const struct lq_topology *topology)
 {
     for (size_t i = 0; i < topology->exchange_count; ++i) {
-        if (topology->exchanges[i].ownership == LQ_FRAMEWORK_MANAGED) {
+        if (is_declared(collector, topology->exchanges[i].ownership,
+                        topology->exchanges[i].logical)) {
             add(collector, LQ_CONFIGURE, topology->exchanges[i].name);
         }
     }
@@ -35,7 +52,7 @@ static void add_declarations(struct collector *collector,
         const char *const target = lq_argument_text(
             queue->arguments, queue->argument_count, "x-dead-letter-exchange");
 
-        if (queue->ownership == LQ_FRAMEWORK_MANAGED) {
+        if (is_declared(collector, queue->ownership, queue->logical)) {
             add(collector, LQ_CONFIGURE, queue->name);
             if (target) {
                 add(collector, LQ_READ, queue->name);
@@ -46,7 +63,7 @@ static void add_declarations(struct collector *collector,
     for (size_t i = 0; i < topology->binding_count; ++i) {
         const struct lq_binding *const binding = &topology->bindings[i];
 
-        if (binding->ownership == LQ_FRAMEWORK_MANAGED) {
+        if (is_declared(collector, binding->ownership, binding->logical)) {
             add(collector, LQ_WRITE, binding->destination);
             add(collector, LQ_READ, binding->source);
         }
@@ -131,7 +148,7 @@ enum lq_status lq_grants_collect(const struct lq_topology *topology,
                                  struct lq_grants *out)
 {
     const bool declares = role == LILYQ_DEPLOYER || role == LILYQ_CONSUMER;
-    struct collector collector = {.arena = arena, .grants = out};
+    struct collector collector = {.arena = arena, .grants = out, .role = role};
 
     lq_map_init(&collector.names, arena);
     for (size_t i = 0; i < LQ_ACCESS_COUNT; ++i) {
@@ -146,12 +163,14 @@ enum lq_status lq_grants_collect(const struct lq_topology *topology,
     if (declares) {
         add_declarations(&collector, topology);
         for (size_t i = 0; i < topology->exchange_count; ++i) {
-            if (topology->exchanges[i].ownership == LQ_EXTERNAL) {
+            if (!is_declared(&collector, topology->exchanges[i].ownership,
+                             topology->exchanges[i].logical)) {
                 add_sight(&collector, topology->exchanges[i].name);
             }
         }
         for (size_t i = 0; i < topology->queue_count; ++i) {
-            if (topology->queues[i].ownership == LQ_EXTERNAL) {
+            if (!is_declared(&collector, topology->queues[i].ownership,
+                             topology->queues[i].logical)) {
                 add_sight(&collector, topology->queues[i].name);
             }
         }

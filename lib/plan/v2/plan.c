@@ -69,6 +69,39 @@ struct lq_capacity lq_capacity_total(const struct lq_logical *logicals,
     return total;
 }
 
+/*
+ * Makes the external entries managed if 'manage_external' asks for that. This
+ * follows Lily's checks, because the consumers read the entries as written.
+ */
+static void manage_external(struct lq_topology *plan,
+                            struct lq_logical *logicals, struct lq_arena *arena)
+{
+    struct lq_diags unheard; /* the first declaration has reported them all */
+    bool has_changed = false;
+
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        if (lq_owner(&logicals[i]) != LQ_EXTERNAL ||
+            !logicals[i].entry->deployment.manages_external) {
+            continue;
+        }
+        struct lq_entry *const managed =
+            lq_clone(arena, logicals[i].entry, sizeof(*managed));
+
+        if (!managed) {
+            return;
+        }
+        managed->topology_ownership = LQ_FRAMEWORK_MANAGED;
+        managed->is_managed_external = true;
+        logicals[i].entry = managed;
+        has_changed = true;
+    }
+    if (has_changed) {
+        lq_diags_init(&unheard, arena);
+        plan->exchange_count = 0;
+        lq_plan_declare(plan, &unheard);
+    }
+}
+
 enum lq_status lq_plan_build(const struct lq_entry *entries, size_t count,
                              struct lq_diags *diags,
                              const struct lq_topology **out)
@@ -110,6 +143,7 @@ enum lq_status lq_plan_build(const struct lq_entry *entries, size_t count,
                              up_to_excess, plan->bucket_count, LQ_MAX_BUCKETS);
     }
     lq_plan_declare(plan, diags);
+    manage_external(plan, logicals, diags->arena);
     lq_check_former_names(plan, diags);
     status = lq_worse(status, lq_diags_status(diags, errors));
     if (status == LQ_OK) {

@@ -8,7 +8,8 @@
  * Expands entries into the v2 topology, which lives in the arena of `diags`
  * and points into `entries`. Checks every rule that needs more than one field
  * or entry, reports all that are broken and then returns LQ_INVALID without a
- * topology. A capacity that does not fit in an int64 is a warning.
+ * topology. A capacity that does not fit in an int64 is a warning. An external
+ * entry whose deployment has 'manage_external' is planned as a managed copy.
  */
 enum lq_status lq_plan_build(const struct lq_entry *entries, size_t count,
                              struct lq_diags *diags,
