@@ -45,7 +45,7 @@ struct lint_printer {
     const struct lq_lint_finding *last; /* that was printed; NULL: none yet */
     const struct lilyq_lint_style *style;
     size_t counts[LQ_LINT_CODE_COUNT]; /* of what is not ignored */
-    bool told[LQ_LINT_CODE_COUNT];
+    const char *told[LQ_LINT_CODE_COUNT]; /* the last advice, or NULL */
     struct lq_map groups; /* struct finding_group by its text */
 };
 
@@ -138,10 +138,10 @@ static void print_finding(struct lint_printer *printer,
     }
     lq_write_hanging(&printer->writer, lq_shown(printer->arena, message),
                      print_place(printer, finding), 2, printer->style->columns);
-    if (!printer->told[finding->code]) {
+    if (!lq_str_equal_or_null(printer->told[finding->code], finding->advice)) {
         const size_t others = printer->counts[finding->code] - 1;
 
-        /* All findings of a code have the same advice: once is enough. */
+        /* Most findings of a code have the same advice: once is enough. */
         lq_write_text(&printer->writer, "    ");
         lq_write_prose(&printer->writer, finding->advice, 4,
                        printer->style->columns);
@@ -151,7 +151,7 @@ static void print_finding(struct lint_printer *printer,
                             others == 1 ? "entry" : "entries");
         }
     }
-    printer->told[finding->code] = true;
+    printer->told[finding->code] = finding->advice;
     printer->last = finding;
 }
 

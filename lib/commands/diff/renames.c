@@ -16,6 +16,7 @@ struct bound_alike {
     const char *name[STATE_COUNT]; /* of the last queue in each state */
     size_t count[STATE_COUNT];
     bool may_be_foreign; /* a leftover may be another team's */
+    bool in_lily_file;   /* the new queue is, and Lily refuses 'renamed_from' */
 };
 
 /* Both maps have struct bound_alike. */
@@ -86,6 +87,26 @@ static void add_leftovers(struct groups *groups, const struct lq_live *live,
     }
 }
 
+/* How the user asks for the rename `names`, which is OLD=NEW for a shell. */
+static const char *way_to_rename(const struct bound_alike *group,
+                                 const char *names, struct lq_arena *arena)
+{
+    if (group->may_be_foreign) {
+        return lq_format(arena,
+                         "that may be another team's queue; only if you mean "
+                         "the rename %s, %s",
+                         names,
+                         group->in_lily_file
+                             ? "sync with '--rename' and these names"
+                             : "give the new queue 'renamed_from'");
+    }
+    return lq_format(arena,
+                     "if that was its name, %ssync with --rename %s, which "
+                     "moves the messages; otherwise leave that out",
+                     group->in_lily_file ? "" : "give it 'renamed_from' or ",
+                     names);
+}
+
 /* Advises the rename, if the group is one old queue and one new queue. */
 static void suggest(const struct bound_alike *group, struct lq_finding *finding,
                     struct lq_arena *arena, struct lq_array *renames)
@@ -105,15 +126,7 @@ static void suggest(const struct bound_alike *group, struct lq_finding *finding,
     finding->advice = lq_format(
         arena, "queue '%s' has the bindings of queue '%s': %s",
         lq_shown(arena, pair.new_name), lq_shown(arena, pair.old_name),
-        lq_format(
-            arena,
-            group->may_be_foreign
-                ? "that may be another team's queue; only if you mean the "
-                  "rename %s, give the new queue 'renamed_from'"
-                : "if that was its name, give it 'renamed_from' or sync "
-                  "with --rename %s, which moves the messages; otherwise "
-                  "leave that out",
-            names));
+        way_to_rename(group, names, arena));
     if (!group->may_be_foreign) {
         lq_array_add(renames, &pair, arena);
     }
@@ -153,6 +166,12 @@ struct lq_array lq_suggest_renames(struct lq_diff_document *drift,
         if (queue->ownership != LQ_EXTERNAL && queue->role == LQ_ROLE_MAIN &&
             !lq_live_queue(live, queue->name)) {
             add_queue(&groups, &planned, queue->name, MISSING, false);
+            struct bound_alike *const group =
+                lq_map_get(&groups.by_queue, queue->name);
+
+            if (group && queue->logical) {
+                group->in_lily_file = queue->logical->entry->in_lily_file;
+            }
         }
     }
     for (size_t i = 0; i < drift->diff.findings.count; ++i) {

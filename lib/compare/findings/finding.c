@@ -64,10 +64,27 @@ struct finding_row {
 /* What shows more than AMQP and exported definitions. */
 #define API "the management API ('--management-url')"
 
-/* For a binding that may be meant. */
-#define ACCEPT                                                                 \
-    "accept the binding with a comment above the entry: '; lilyq:ignore "      \
-    "LQ036 REASON'"
+/* For a binding that may be meant; `mark` begins a comment in the file. */
+#define ACCEPT(mark)                                                           \
+    "accept the binding with a comment above the entry: '" mark                \
+    " lilyq:ignore LQ036 REASON'"
+#define MAIN_KEY_SHARED                                                        \
+    "the destination gets every message of the main queue, and a duplicate "   \
+    "with each retry: give the entry an exchange or routing key of its own, "  \
+    "unbind the destination if it is yours, or "
+#define DEAD_LETTERS_SHARED                                                    \
+    "dead-lettered messages with this routing key also go to the "             \
+    "destination: unbind it, unless another file has it, or "
+#define DEAD_LETTERS_FED                                                       \
+    "messages routed this way fill the dead-letter queue: delete the "         \
+    "binding, or "
+
+/* For an entry in Lily's file, where only '#' begins a comment. */
+static const char *const toml_advice[LQ_FINDING_CODE_COUNT] = {
+    [LQ_MAIN_KEY_SHARED] = MAIN_KEY_SHARED ACCEPT("#"),
+    [LQ_DEAD_LETTERS_SHARED] = DEAD_LETTERS_SHARED ACCEPT("#"),
+    [LQ_DEAD_LETTERS_FED] = DEAD_LETTERS_FED ACCEPT("#"),
+};
 
 #define UNSEEN "to verify, use " API
 
@@ -230,25 +247,19 @@ static const struct finding_row rows[] = {
     [LQ_QUEUE_STAND_IN] = {"queue-stand-in", TEMPORARY,
                            "unless lilyq is still running, resume the "
                            "migration with sync"},
-    [LQ_MAIN_KEY_SHARED] =
-        {"main-key-shared", EXTRA,
-         "the destination gets every message of the main queue, and a "
-         "duplicate with each retry: give the entry an exchange or routing "
-         "key of its own, unbind the destination if it is yours, or " ACCEPT},
+    [LQ_MAIN_KEY_SHARED] = {"main-key-shared", EXTRA,
+                            MAIN_KEY_SHARED ACCEPT(";")},
     [LQ_RETRY_SHARED] = {"retry-shared", EXTRA,
                          "retries with this routing key also go to the "
                          "destination: delete the binding"},
-    [LQ_DEAD_LETTERS_SHARED] =
-        {"dead-letters-shared", EXTRA,
-         "dead-lettered messages with this routing key also go to the "
-         "destination: unbind it, unless another file has it, or " ACCEPT},
+    [LQ_DEAD_LETTERS_SHARED] = {"dead-letters-shared", EXTRA,
+                                DEAD_LETTERS_SHARED ACCEPT(";")},
     [LQ_RETRY_FED] =
         {"retry-fed", EXTRA,
          "messages routed into a retry bucket reach the main queue after the "
          "delay, as if they were retries: delete the binding"},
     [LQ_DEAD_LETTERS_FED] = {"dead-letters-fed", EXTRA,
-                             "messages routed this way fill the dead-letter "
-                             "queue: delete the binding, or " ACCEPT},
+                             DEAD_LETTERS_FED ACCEPT(";")},
     [LQ_BINDING_DUPLICATE] =
         {"binding-duplicate", EXTRA,
          "a direct exchange ignores arguments, so this binding keeps routing "
@@ -578,6 +589,10 @@ const char *lq_finding_advice(const struct lq_finding *finding)
     }
     if (defined_advice[finding->code] && lq_finding_is_outside_v2(finding)) {
         return defined_advice[finding->code];
+    }
+    if (toml_advice[finding->code] && finding->logical &&
+        finding->logical->entry->in_lily_file) {
+        return toml_advice[finding->code];
     }
     if (finding->code == LQ_EXCHANGE_ORPHANED &&
         lq_finding_is_of_gone(finding)) {

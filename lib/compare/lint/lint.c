@@ -252,6 +252,7 @@ enum lq_status lq_lint(const struct lq_topology *topology,
     add_shared(&run);
     lq_lint_ignores(&run);
     accept_findings(&run);
+    lq_lint_fit_advice(&run);
     if (settings->chosen) {
         struct lq_lint_finding *const findings = run.findings.items;
         size_t kept = 0;

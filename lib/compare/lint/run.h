@@ -81,4 +81,7 @@ void lq_lint_bindings(struct lq_lint_run *run);
 /* Applies the ignore comments to all findings, and checks the comments too. */
 void lq_lint_ignores(struct lq_lint_run *run);
 
+/* Words the advice of all findings for the entry and file that it is about. */
+void lq_lint_fit_advice(struct lq_lint_run *run);
+
 #endif

@@ -150,7 +150,7 @@ static const char *queue_mismatch(const struct lq_owner_job *job,
                      "input has none of them: check the file and the owner's "
                      "name; then add a removed queue to %s, or to %s if "
                      "somebody else takes it over, give a renamed "
-                     "queue 'renamed_from' or '--rename OLD=NEW', or deploy "
+                     "queue %s'--rename OLD=NEW', or deploy "
                      "the input as it is with '--force-owner', after which "
                      "sync deletes what the input lacks",
                      owner, lq_counted(arena, serving.count, "queue"),
@@ -159,7 +159,10 @@ static const char *queue_mismatch(const struct lq_owner_job *job,
                            : "",
                      (const char *)lq_array_pointer(&serving, 0),
                      lq_removal_key(job->wanted->first.all, LQ_RETIRE),
-                     lq_removal_key(job->wanted->first.all, LQ_FORGET));
+                     lq_removal_key(job->wanted->first.all, LQ_FORGET),
+                     lq_has_lily_entries(job->wanted->first.all)
+                         ? ""
+                         : "'renamed_from' or ");
 }
 
 const char *lq_owner_mismatch(const struct lq_owner_job *job,

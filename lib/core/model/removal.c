@@ -37,9 +37,11 @@ const struct lq_removal *lq_queue_removal(const struct lq_topology *plan,
 const char *lq_removal_key(const struct lq_topology *plan,
                            enum lq_removal_kind kind)
 {
-    static const char *const keys[][LQ_REMOVAL_KINDS] = {
-        {"'retire' of [broker]", "'forget' of [broker]"},
-        {"'lilyq_retire'", "'lilyq_forget'"}};
+    static const char *const keys[] = {"'retire' of [broker]",
+                                       "'forget' of [broker]"};
 
-    return keys[plan->removals && plan->removals->is_json][kind];
+    if (plan->removals && plan->removals->keys[kind]) {
+        return plan->removals->keys[kind];
+    }
+    return keys[kind];
 }

@@ -26,7 +26,7 @@ struct lq_removal {
 struct lq_removals {
     struct lq_array items; /* struct lq_removal */
     struct lq_map by_name;
-    bool is_json;    /* advice names the members, not the keys of [broker] */
+    const char *keys[LQ_REMOVAL_KINDS]; /* see lq_removal_key(); or NULL */
     bool has_owners; /* the files name different owners */
 };
 
@@ -45,7 +45,10 @@ const struct lq_removal *lq_queue_removal(const struct lq_topology *plan,
                                           enum lq_removal_kind kind,
                                           const char *vhost, const char *queue);
 
-/* "'lilyq_retire'" or "'retire' of [broker]", as suits the files of a plan. */
+/*
+ * "'lilyq_retire'", "'retire' of [broker]" or "'retire' in [broker] of
+ * lilyq.ini", as suits the files of a plan.
+ */
 const char *lq_removal_key(const struct lq_topology *plan,
                            enum lq_removal_kind kind);
 

@@ -5,6 +5,7 @@
 #include "core/json/stream.h"
 #include "core/json/value.h"
 #include "core/model/names.h"
+#include "plan/entries/deployment.h"
 #include "plan/entries/ini_lines.h"
 #include "plan/entries/owner.h"
 
@@ -153,19 +154,35 @@ static void read_keys(const struct lq_broker_settings *sections,
     }
 }
 
+/* What advice calls a list; NULL if [broker] of the entries' file takes it. */
+static const char *name_key(const struct lq_config *config,
+                            enum lq_removal_kind kind, struct lq_arena *arena)
+{
+    const struct lq_entry *const entry = config->entries.items;
+
+    if (lq_config_lily_file(config, arena)) {
+        return lq_format(arena, "'%s' in [broker] of %s",
+                         lq_keys[LQ_BROKER_KEY_retire + kind].name,
+                         lq_config_settings_file(config, arena));
+    }
+    if (config->definitions.count > 0 ||
+        (entry ? entry->place.path != NULL : config->has_queue_list)) {
+        return lq_format(arena, "'%s'", lq_removal_members[kind]);
+    }
+    return NULL;
+}
+
 const struct lq_removals *lq_config_removals(const struct lq_config *config,
                                              const char *from_vhost,
                                              struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
-    const struct lq_entry *const entry = config->entries.items;
     struct lq_array all = {.item_size = sizeof(struct lq_removal)};
-    struct lq_removals out = {
-        all,
-        {.arena = arena},
-        config->definitions.count > 0 ||
-            (entry ? entry->place.path != NULL : config->has_queue_list),
-        lq_config_has_owners(config)};
+    struct lq_removals out = {all,
+                              {.arena = arena},
+                              {name_key(config, LQ_RETIRE, arena),
+                               name_key(config, LQ_FORGET, arena)},
+                              lq_config_has_owners(config)};
     const struct lq_broker_settings *const brokers[] = {&config->broker,
                                                         config->other_brokers};
 
