@@ -35,7 +35,7 @@ const struct option_row option_live = {
     .name = "live",
     .sets = LILYQ_OPTION_LIVE,
     .help = "replace an application's queues together while it runs; its "
-            "consumers must reconnect"};
+            "consumers must reconnect without declaring the former arguments"};
 const struct option_row option_attach_timeout = {
     .name = "attach-timeout",
     .metavar = "DURATION",
@@ -165,7 +165,8 @@ const struct command cmd_migrate = {
         "Replaces the queues that differ from the entries or definitions file, "
         "where 'lilyq apply' ends with a conflict. Their messages move to "
         "temporary queues and back, and their bindings stay. Stop their "
-        "consumers, or use --live. Stop publishers that use the default "
+        "consumers, or use --live if they do not declare the former "
+        "arguments. Stop publishers that use the default "
         "exchange, or use --hold-publishers; other "
         "publishers can continue. Buckets and delay queues empty themselves. "
         "A cluster needs all its nodes up. Messages that were published over "

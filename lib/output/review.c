@@ -98,9 +98,9 @@ static bool changes_parameter(const struct lq_step *step)
     return changes_record(step) && step->record->kind == LQ_RECORD_PARAMETER;
 }
 
-static bool replaces(const struct lq_step *step)
+static bool replaces_declared(const struct lq_step *step)
 {
-    return step->replacement != NULL;
+    return step->replacement && lq_consumers_may_declare(step->logical);
 }
 
 static bool moves_amqp10(const struct lq_step *step)
@@ -203,7 +203,7 @@ static const struct risk risks[] = {
      .brief = {.harm = LQ_HARM_OTHER,
                "consumers that still use ",
                " stop or lose their retries, so restart them first"}},
-    {"declarations", replaces,
+    {"declarations", replaces_declared,
      "applications that declare a queue themselves need the new arguments, "
      "or fail with 406 PRECONDITION_FAILED",
      .announced = true,

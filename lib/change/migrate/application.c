@@ -179,6 +179,7 @@ enum lq_status lq_applications_find(struct lq_migrate_job *job)
 {
     const struct lq_migration *const migration = &job->migration;
     size_t needed = migration->needed_queues;
+    bool may_declare = false;
 
     join_resumed(job);
     for (size_t i = 0; i < migration->replaced.count; ++i) {
@@ -186,12 +187,15 @@ enum lq_status lq_applications_find(struct lq_migrate_job *job)
             lq_array_pointer(&migration->replaced, i);
 
         needed += !item->live[LQ_TEMPORARY];
+        may_declare |=
+            lq_consumers_may_declare(item->planned[LQ_ORIGINAL]->logical);
     }
     if (job->input.limited && migration->replaced.count > 1 &&
         needed > job->input.free_queues) {
         lq_warning(job->session->diags, NULL,
-                   "an application's queues are not switched together, so it "
-                   "must not declare them, unless you raise max-queues by %zu",
+                   "an application's queues are not switched together, %s"
+                   "unless you raise max-queues by %zu",
+                   may_declare ? "so it must not declare them, " : "",
                    needed - job->input.free_queues);
         return LQ_OK;
     }

@@ -404,7 +404,20 @@ static const char *live_advice(const struct lq_replaced *item)
     if (item && item->renames) {
         return "; '--live' cannot help, as consumers ask for the old name";
     }
-    return item && lq_may_hand_over(item) ? ", or add '--live'" : "";
+    if (!item || !lq_may_hand_over(item)) {
+        return "";
+    }
+    const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
+
+    if (lq_lily_declares(queue->logical)) {
+        return "; Lily declares the former arguments when it reconnects, so "
+               "'--live' works only if you " LQ_LILY_LIVE_ADVICE;
+    }
+    if (lq_consumers_may_declare(queue->logical)) {
+        return ", or add '--live' if consumers reconnect without declaring the "
+               "former arguments";
+    }
+    return ", or add '--live'";
 }
 
 static void take_depth(struct lq_session *session, const struct lq_flows *flows, struct lq_backlog *backlog,

@@ -80,7 +80,8 @@ static const char *difference(const struct lq_session *session,
 
 /*
  * What becomes of a client that declares a queue as before; NULL if its former
- * declaration is not known. `code` follows the word "refused".
+ * declaration is not known, or no consumer declares it. `code` follows the word
+ * "refused".
  */
 static const char *verdict_on(const struct lq_session *session,
                               const struct lq_replaced *item, const char *code)
@@ -93,7 +94,7 @@ static const char *verdict_on(const struct lq_session *session,
             ? item->restored
             : lq_former_queue(lq_old_queue(item), NULL, arena);
 
-    if (!old) {
+    if (!old || !lq_consumers_may_declare(planned->logical)) {
         return NULL;
     }
     const char *const fixed = difference(session, planned, old, true);
@@ -102,6 +103,13 @@ static const char *verdict_on(const struct lq_session *session,
     const char *const changed = handover ? handover->default_type : NULL;
     const bool quorum = lq_queue_is_quorum(planned);
 
+    if (lq_lily_declares(planned->logical) &&
+        (key || quorum != lq_queue_is_quorum(old))) {
+        return lq_format(arena,
+                         "is refused%s, and Lily does so when it "
+                         "reconnects: " LQ_LILY_LIVE_ADVICE,
+                         code);
+    }
     if (key) {
         return lq_format(arena, "is refused%s for its %s: %s" WAYS, code, key,
                          fixed ? "" : "set that by a policy, or ");
@@ -229,6 +237,7 @@ enum lq_status lq_redeclarations_probe(const struct lq_migrate_job *job)
             lq_array_pointer(&job->migration.replaced, i);
 
         if (item->restored && !item->live[LQ_TEMPORARY] &&
+            lq_consumers_may_declare(item->planned[LQ_ORIGINAL]->logical) &&
             strstr(verdict_on(job->session, item, ""), NORMALLY) &&
             lq_can_probe(job->session, item->restored->name)) {
             return probe(job->session,

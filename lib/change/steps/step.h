@@ -90,6 +90,27 @@ struct lq_step {
     uint64_t delay_millis; /* of a bucket that drains */
 };
 
+/* Whether consumers may declare an object; `logical` is NULL without an entry.
+ */
+static inline bool lq_consumers_may_declare(const struct lq_logical *logical)
+{
+    return !logical || !logical->entry->is_managed_external;
+}
+
+/* Whether they surely do: Lily declares a managed entry at each reconnection.
+ */
+static inline bool lq_lily_declares(const struct lq_logical *logical)
+{
+    return logical && logical->entry->in_lily_file &&
+           !logical->entry->is_managed_external;
+}
+
+/* What lets '--live' replace the queues of such an entry. */
+#define LQ_LILY_LIVE_ADVICE                                                    \
+    "start the new release first, or first roll out topology_ownership = "     \
+    "\"external\" alone, with 'manage_external = yes' in [broker] of "         \
+    "lilyq.ini"
+
 /* In order. Neighbours of one kind may be done together. */
 struct lq_steps {
     struct lq_array items; /* struct lq_step */

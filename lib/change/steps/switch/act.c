@@ -308,6 +308,35 @@ enum lq_status lq_switch_refuse(const struct lq_switch_run *run,
     return LQ_OK;
 }
 
+/* The likely causes of a failed trial, and what to do about them. */
+static const char *trial_advice(const struct lq_switch_run *run)
+{
+    const struct lq_stage all = lq_switch_queues(run);
+    const struct lq_logical *logical = NULL;
+
+    for (size_t i = 0; i < all.count; ++i) {
+        if (lq_str_equal_or_null(all.steps[i].name, run->deserted)) {
+            logical = all.steps[i].logical;
+        }
+    }
+    if (lq_lily_declares(logical)) {
+        return "Lily declares the former arguments when it reconnects (406), "
+               "so "
+               "stop the consumers, " LQ_LILY_LIVE_ADVICE
+               "; a new release must restart within '--attach-timeout'";
+    }
+    if (!lq_consumers_may_declare(logical)) {
+        return "most likely the application needs a longer '--attach-timeout', "
+               "does not reconnect, or still runs a release in which the entry "
+               "is not external, so read its log";
+    }
+    return "most likely the application declares the former arguments (406), "
+           "has a global prefetch (540) or does not reconnect, so read its "
+           "log; "
+           "if it declares new arguments for unrelated queues too, replace "
+           "those first with '--only'";
+}
+
 enum lq_status lq_switch_refuse_trial(const struct lq_switch_run *run,
                                       bool is_back)
 {
@@ -317,10 +346,7 @@ enum lq_status lq_switch_refuse_trial(const struct lq_switch_run *run,
     return lq_session_refuse(
         run->execution->session,
         "no consumer has attached to the new queue '%s'%s%s%s; lilyq has "
-        "closed %s: most likely the application declares the former "
-        "arguments (406), has a global prefetch (540) or does not "
-        "reconnect, so read its log; if it declares new arguments for "
-        "unrelated queues too, replace those first with '--only'",
+        "closed %s: %s",
         run->deserted,
         run->was_filling ? " before it would have dropped messages" : "",
         is_back ? ", so the former queue is back"
@@ -328,5 +354,5 @@ enum lq_status lq_switch_refuse_trial(const struct lq_switch_run *run,
         is_back && run->back.items.count > 1
             ? ", with all that were switched together"
             : "",
-        run->closed_for_trial);
+        run->closed_for_trial, trial_advice(run));
 }
