@@ -40,7 +40,8 @@ const struct option_row option_attach_timeout = {
     .name = "attach-timeout",
     .metavar = "DURATION",
     .help = "with --live, put the former queue back unless a consumer attaches "
-            "to the new queue within this time (default 30s)"};
+            "to the new queue within this time (by default, 30s plus an "
+            "entry's retry backoff)"};
 const struct option_row option_close_busy = {
     .name = "close-busy",
     .sets = LILYQ_OPTION_CLOSE_BUSY,

@@ -5,6 +5,7 @@
 #include "change/migrate/pollers.h"
 #include "change/migrate/preflight.h"
 #include "change/migrate/redeclare.h"
+#include "change/migrate/trial.h"
 #include "change/steps/amqp10.h"
 #include "change/steps/closing.h"
 #include "change/steps/closing_keys.h"
@@ -218,6 +219,7 @@ enum lq_status lq_handovers_find(struct lq_migrate_job *job)
         }
     }
     if (status == LQ_OK) {
+        lq_trials_plan(job);
         status = lq_redeclarations_review(job);
     }
     return lq_unless_refused(job->session, status);

@@ -156,9 +156,8 @@ static enum lq_status check(struct lq_migrate_job *job)
     const bool members_online = status == LQ_OK;
 
     if (status == LQ_OK) {
-        status = job->request->attach_millis > 0
-                     ? lq_handovers_find(job)
-                     : lq_handovers_check_cancelled(job);
+        status = job->request->is_live ? lq_handovers_find(job)
+                                       : lq_handovers_check_cancelled(job);
     }
     if (status == LQ_OK) {
         status =

@@ -13,8 +13,9 @@ struct lq_migrate_request {
     bool publishers_stopped;
     const char *hold_command; /* as in struct lq_hold */
     bool logs_transitions;    /* as in struct lq_execution */
-    uint64_t attach_millis;   /* as in struct lq_execution; 0: not live */
     bool closes_busy;         /* the same */
+    bool is_live;             /* LILYQ_OPTION_LIVE */
+    uint64_t attach_millis;   /* the length of each trial; 0: the default */
     /*
      * As part of a sync, it changes the policies of definitions. With
      * `publishers_stopped` or a hold it also replaces an exchange for a further

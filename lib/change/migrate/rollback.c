@@ -330,6 +330,17 @@ struct restoration {
     const struct lq_execution *execution;
 };
 
+/* The longest time from now to the next try of a handover's Lily consumers. */
+static uint64_t next_try_millis(const struct lq_handover *handover)
+{
+    const struct lq_closed *const closed = &handover->closed;
+
+    return lq_reconnect_millis(handover->backoff,
+                               closed->earlier_at > 0 ? closed->earlier_at
+                                                      : closed->closed_at,
+                               (uint64_t)lq_unix_millis());
+}
+
 /*
  * Waits from `began` on for a closed consumer to return to a queue. While a
  * client that was back too early may lack its consumer, it waits for as many as
@@ -346,6 +357,8 @@ static enum lq_status await_consumer(const struct lq_rollback *rollback,
     const uint64_t before = consumers_to_await(rollback, item);
     const struct lq_replaced *const stays =
         lq_map_get(&back->migration->replaced_index, queue);
+    const uint64_t pause =
+        lq_min(next_try_millis(item->handover), item->handover->trial_millis);
     struct lq_poll poll = lq_poll_of(session, 0, RETURN_POLL_MILLIS);
     enum lq_status status = LQ_OK;
 
@@ -363,7 +376,17 @@ static enum lq_status await_consumer(const struct lq_rollback *rollback,
         if (status == LQ_OK && !poll.is_done) {
             status = lq_close_early(session, closed, *is_back);
         }
-        poll.until = lq_max(began, closed->trial_began_at) + RETURN_MILLIS;
+        poll.until =
+            lq_max(began, closed->trial_began_at) + pause + RETURN_MILLIS;
+        if (poll.rounds == 1 && !poll.is_done && pause > RETURN_MILLIS) {
+            lq_hooks_notice(
+                session->hooks,
+                lq_format(session->diags->arena,
+                          "waiting up to %.0f s for the consumers of queue "
+                          "'%s' to return",
+                          (double)lq_millis_until(poll.until) / 1000,
+                          lq_shown(session->diags->arena, queue)));
+        }
     }
     return status;
 }

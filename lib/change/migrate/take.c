@@ -174,7 +174,6 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
     execution->policies = job->policies.policies ? &job->policies : NULL;
     execution->check_backlog = lq_capacity_measured;
     execution->flows = &job->flows;
-    execution->attach_millis = job->request->attach_millis;
     execution->closes_busy = job->request->closes_busy;
     execution->publishers_stopped = job->request->publishers_stopped;
     execution->hold.command = job->request->hold_command;

@@ -305,7 +305,7 @@ enum lq_status lq_count_consumers(struct lq_execution *execution,
         if (status == LQ_OK && !poll.is_done) {
             status = lq_close_early(session, closed, count > 0);
         }
-        poll.until = closed->trial_began_at + execution->attach_millis;
+        poll.until = closed->trial_began_at + step->handover->trial_millis;
     }
     if (status == LQ_OK && count < before) {
         lq_warning(session->diags, NULL,

@@ -4,6 +4,7 @@
 
 #include "change/steps/step.h"
 #include "change/steps/switch/state.h"
+#include "core/base/quantity.h"
 #include "core/policy/settings.h"
 
 /*
@@ -54,6 +55,28 @@ struct lq_closed {
 };
 
 /*
+ * A Lily consumer waits for its entry's retry backoff before it reconnects, and
+ * again if that try fails. Each further failure doubles the pause.
+ */
+struct lq_reconnect_backoff {
+    uint64_t first_millis;
+    uint64_t max_millis;
+};
+
+/*
+ * The longest time from `now` to the next try of a consumer that has failed
+ * since `closed_at`, which is 0 if it was not closed. A doubled pause is as
+ * long as all pauses before it.
+ */
+static inline uint64_t lq_reconnect_millis(struct lq_reconnect_backoff backoff,
+                                           uint64_t closed_at, uint64_t now)
+{
+    const uint64_t away = closed_at > 0 ? now - lq_min(now, closed_at) : 0;
+
+    return lq_max(backoff.first_millis, lq_min(away, backoff.max_millis));
+}
+
+/*
  * The replacement of an application's queues while it runs. Its consumers empty
  * the old queues, and attach to the new queues after their connections were
  * closed. Its queues without consumers, the companions, are emptied before and
@@ -64,6 +87,8 @@ struct lq_handover {
     uint64_t messages;      /* ready in its queues when it was planned */
     bool resumes;           /* an earlier run has closed the connections */
     struct lq_steps queues; /* an LQ_STEP_ATTACH for each, companions too */
+    struct lq_reconnect_backoff backoff; /* the longest of its consumers */
+    uint64_t trial_millis; /* for a consumer to attach to each new queue */
     /* Of the vhost, if that changes with the queues; else both are NULL. */
     const char *default_type;
     const char *former_default_type;

@@ -11,8 +11,6 @@
 
 #include <string.h>
 
-#define ATTACH_MILLIS 30000 /* the default of '--attach-timeout' */
-
 enum lilyq_status
 lilyq_set_migrate_policies(struct lilyq *run,
                            const struct lilyq_policy_options *options)
@@ -81,10 +79,9 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
         job->saved = status == LQ_OK ? saved : NULL;
     }
     if (job->migrate && lq_option_number(run, LILYQ_OPTION_LIVE)) {
-        const int64_t millis =
-            lq_option_number(run, LILYQ_OPTION_ATTACH_MILLIS);
-
-        job->migrate->attach_millis = millis ? (uint64_t)millis : ATTACH_MILLIS;
+        job->migrate->is_live = true;
+        job->migrate->attach_millis =
+            (uint64_t)lq_option_number(run, LILYQ_OPTION_ATTACH_MILLIS);
         job->migrate->closes_busy =
             lq_option_number(run, LILYQ_OPTION_CLOSE_BUSY);
     }

@@ -699,8 +699,7 @@ static enum lq_status match_saved(const struct lq_steps_run *run)
                     json_object_get(run->plan.options, "only"));
     enum lq_status status =
         lq_saved_changes_match(saved, &run->plan, chooses, run->diags);
-    bool by_changes =
-        run->apply || (run->migrate && run->migrate->attach_millis > 0);
+    bool by_changes = run->apply || (run->migrate && run->migrate->is_live);
 
     for (size_t i = 0; i < run->plan.changes.items.count; ++i) {
         by_changes |= lq_change_at(&run->plan.changes, i)->resumes;

@@ -272,9 +272,10 @@ static void list_runs(struct scheduler *scheduler, size_t *next)
     struct lq_execution *const execution = scheduler->execution;
     const struct lq_steps *const steps = execution->steps;
     struct lq_switch_run run = {
-        .present.options = {execution->wait_millis, execution->attach_millis,
-                            execution->closes_busy,
-                            execution->hold.command != NULL},
+        .present.options = {.drain_millis = execution->wait_millis,
+                            .closes_busy = execution->closes_busy,
+                            .holds_publishers =
+                                execution->hold.command != NULL},
         .execution = execution,
         .end = *next};
 
@@ -282,6 +283,7 @@ static void list_runs(struct scheduler *scheduler, size_t *next)
            lq_step_at(steps, run.end)->handover) {
         run.next = run.end;
         run.handover = lq_step_at(steps, run.next)->handover;
+        run.present.options.attach_millis = run.handover->trial_millis;
         while (run.end < steps->items.count &&
                lq_step_at(steps, run.end)->handover == run.handover) {
             ++run.end;
