@@ -207,6 +207,22 @@ enum lq_status lq_private_copy_mark(struct lq_session *session)
     return status == LQ_REFUSED ? LQ_OK : status;
 }
 
+/* When to restore a rescue file. The command follows. */
+static const char *restore_advice(const struct lq_queue_copy *copy)
+{
+    if (copy->has_loss) {
+        return "unless a client has taken the missing messages, get them back, "
+               "and the others twice: make "
+               "room in the queue and";
+    }
+    if (copy->is_needed) {
+        return "restoring it delivers them all again, so only if messages turn "
+               "out to be missing, make room in the queue and";
+    }
+    return "delete it once they are consumed or the cluster is known to be "
+           "whole; if a node's restart loses them, declare the queue again and";
+}
+
 void lq_private_copy_end(struct lq_private_copy *copy, const char *vhost,
                          struct lq_diags *diags)
 {
@@ -234,14 +250,8 @@ void lq_private_copy_end(struct lq_private_copy *copy, const char *vhost,
                 "%s run: lilyq dlq restore --expect %zu %s --vhost %s",
                 file->path,
                 file->failed || queues[i]->has_gap ? "an incomplete" : "a",
-                file->queue,
-                queues[i]->is_needed
-                    ? "to get the missing messages back, and the others "
-                      "twice, make room in the queue and"
-                    : "delete it once they are consumed or the cluster is "
-                      "known to be whole; if a node's restart loses them, "
-                      "declare the queue again and",
-                file->count, lq_shell_quoted(arena, file->path),
+                file->queue, restore_advice(queues[i]), file->count,
+                lq_shell_quoted(arena, file->path),
                 lq_shell_quoted(arena, vhost));
         }
     }

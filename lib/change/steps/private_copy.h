@@ -22,6 +22,7 @@ struct lq_queue_copy {
         covers_temporary; /* it has all that was moved to the temporary queue */
     bool has_gap;         /* the spill had no room for a message */
     bool is_needed;       /* the queue lacks messages, or may */
+    bool has_loss;        /* a count has shown that it does */
     bool needs_mark; /* a count has shown a loss, which no mark tells yet */
 };
 

@@ -167,7 +167,7 @@ static enum lq_status report_loss(const struct tally *tally, const char *share)
         &session->copy->by_name, tally->item->planned[LQ_ORIGINAL]->name);
 
     if (copy) {
-        copy->needs_mark = true;
+        copy->has_loss = copy->needs_mark = true;
     }
     tally->execution->has_loss = true;
     lq_session_refuse(
