@@ -285,6 +285,8 @@ static void add_replaced(struct planner *planner, struct lq_replaced *item)
         lq_former_queue(NULL, item->live[LQ_TEMPORARY], planner->arena);
     for (size_t i = 0; i < item->routes.count; ++i) {
         item->is_on_trial &= routes[i].bound[LQ_TEMPORARY];
+        item->was_bound_twice |=
+            routes[i].bound[LQ_ORIGINAL] && routes[i].bound[LQ_TEMPORARY];
     }
     lq_array_add(&planner->out->replaced, &item, planner->arena);
     lq_array_add(lq_switched_by(item) ? &planner->consumed : &planner->moved,

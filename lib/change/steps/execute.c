@@ -9,6 +9,7 @@
 #include "change/steps/exchange.h"
 #include "change/steps/hold_stage.h"
 #include "change/steps/leader.h"
+#include "change/steps/move.h"
 #include "change/steps/private_copy.h"
 #include "change/steps/probe.h"
 #include "change/steps/stage.h"
@@ -600,6 +601,9 @@ enum lq_status lq_execute(struct lq_execution *execution)
     }
     choose_barrier(execution);
     enum lq_status status = track_queues(execution);
+    if (status == LQ_OK && !execution->rollback) {
+        lq_count_earlier_duplicates(execution);
+    }
     if (status == LQ_OK) { /* a rollback may follow a mark that has failed */
         status = lq_private_copy_mark(execution->session);
     }

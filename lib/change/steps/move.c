@@ -456,6 +456,45 @@ static enum lq_status move_all(struct lq_move *move)
     return lq_worse(status, lq_headroom_release(&move->headroom));
 }
 
+void lq_count_earlier_duplicates(struct lq_execution *execution)
+{
+    for (size_t i = 0; i < execution->steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(execution->steps, i);
+        const struct lq_replaced *const item = step->replaced;
+
+        if (!item || item->renames || !item->live[LQ_ORIGINAL] ||
+            !item->live[LQ_TEMPORARY]) {
+            continue;
+        }
+        /* duplicates leave a bucket by themselves, so no count shows them */
+        if (step->role == LQ_ROLE_RETRY && item->was_bound_twice &&
+            lq_step_finishes(step)) {
+            lq_warning(
+                execution->session->diags, NULL,
+                "queue '%s' and its temporary queue were both bound, so any "
+                "number of retries since the earlier run may be duplicated",
+                step->partner);
+        }
+        if (step->kind != LQ_STEP_MOVE || step->overlaps) {
+            continue;
+        }
+        const uint64_t waiting = item->live[LQ_TEMPORARY]->messages;
+        /* the old queue loses its bindings only after its backlog has moved */
+        const bool may_have_begun =
+            lq_is_temporary(step->name) ? !item->why : step->is_fed;
+        uint64_t count = 0;
+
+        if (step->both_bound) {
+            count = waiting;
+        } else if (may_have_begun && !step->handover) {
+            count = lq_min(waiting, LQ_DRAIN_WINDOW);
+        }
+        lq_queue_run_of(execution, item->planned[LQ_TEMPORARY]->name)
+            ->earlier_duplicates += count;
+        execution->duplicates += count;
+    }
+}
+
 /* How many of the moved messages the target may have had already. */
 static uint64_t count_duplicates(const struct lq_move *move)
 {
@@ -470,7 +509,18 @@ static uint64_t count_duplicates(const struct lq_move *move)
         return move->moved - lq_min(move->moved, move->by_name);
     }
     if (move->step->both_bound) {
-        return lq_min(move->moved, had + arrived);
+        /* a consumer may have taken what the target got, and have left */
+        const uint64_t routed = move->moved_through ? move->arrived : 0;
+
+        return lq_min(
+            move->moved - lq_min(move->moved, move->source->earlier_duplicates),
+            lq_max(had - lq_min(had, move->target->earlier_duplicates) +
+                       arrived,
+                   routed));
+    }
+    if (move->source->earlier_duplicates + move->target->earlier_duplicates >
+        0) {
+        return 0;
     }
     return move->inherits && !move->execution->rollback
                ? lq_min(lq_min(move->moved, had), LQ_DRAIN_WINDOW)

@@ -54,6 +54,13 @@ struct lq_move {
     uint64_t doubtful;
 };
 
+/*
+ * Before the first step: counts the duplicates that an earlier run may have
+ * left in temporary queues. No move could, if a consumer has since taken the
+ * other copies.
+ */
+void lq_count_earlier_duplicates(struct lq_execution *execution);
+
 /* The move of a step, which it borrows. Sends nothing. */
 struct lq_move lq_move_of(struct lq_execution *execution,
                           const struct lq_step *step);

@@ -115,6 +115,7 @@ struct lq_replaced {
     /* It is of an earlier run's handover, and the temporary queue has all
      * routes. */
     bool is_on_trial;
+    bool was_bound_twice; /* both holders were found with one route */
     bool is_polled; /* it has workers that use basic.get, and no consumer */
     bool gets_rejects_by_name; /* a companion, from a queue with consumers */
     bool renames;  /* LQ_TEMPORARY is the queue under its old name */

@@ -44,6 +44,7 @@ struct lq_queue_run {
     bool has_others;     /* consumers, or not just `took`, when last counted */
     bool has_exchange;   /* its transfer exchange was declared */
     uint64_t duplicates; /* that this run may have put in it */
+    uint64_t earlier_duplicates; /* that an earlier run may have left in it */
     uint64_t excess;     /* messages moved in after it was full */
     uint64_t by_name;    /* moved out; published to the default exchange */
     /* Of its last message by name; NULL if that was no dead letter. */
