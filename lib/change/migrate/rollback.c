@@ -2,6 +2,7 @@
 
 #include "broker/amqp/amqp.h"
 #include "broker/identity.h"
+#include "change/migrate/outcome.h"
 #include "change/steps/closing.h"
 #include "change/steps/default_type.h"
 #include "change/steps/execute.h"
@@ -463,6 +464,8 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     enum lq_status status = lq_private_copy_reconsider(session);
 
     if (session->surveyed) {
+        lq_outcomes_correct(rollback->migration, rollback->exchanges,
+                            &session->live);
         lq_exchanges_plan_rest(rollback->exchanges, &session->live, true,
                                &steps);
     }

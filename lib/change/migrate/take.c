@@ -3,6 +3,7 @@
 
 #include "broker/read/defaults.h"
 #include "broker/read/source.h"
+#include "change/migrate/outcome.h"
 #include "change/migrate/preflight.h"
 #include "change/migrate/redeclare.h"
 #include "change/migrate/rollback.h"
@@ -317,6 +318,7 @@ enum lq_status lq_migrate_finish(struct lq_migrate_job *job,
     if (job->migration.replaced.count + job->exchanges.items.count == 0) {
         return status;
     }
+    lq_outcomes_note(job, execution);
     status = status == LQ_OK ? read_result(job) : status;
     if (status != LQ_OK && status != LQ_NOMEM) {
         roll_back(job, execution, plan);

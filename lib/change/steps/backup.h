@@ -15,6 +15,7 @@ struct lq_exchange_change {
         sources;         /* struct lq_depth: queues that dead-letter to it */
     size_t restored;     /* bindings that its steps take from the backup */
     bool lacks_bindings; /* it may, as far as the run has come */
+    enum lq_replacement_outcome outcome;
 };
 
 /*

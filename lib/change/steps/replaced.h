@@ -132,6 +132,7 @@ struct lq_replaced {
     struct lq_queue_limits limits[LQ_HOLDER_COUNT];
     struct lq_array routes;             /* struct lq_inbound */
     uint64_t messages[LQ_HOLDER_COUNT]; /* after the steps so far */
+    enum lq_replacement_outcome outcome;
 };
 
 /* The queue whose messages get other settings, or NULL if it is gone. */

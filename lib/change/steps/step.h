@@ -31,6 +31,15 @@ enum lq_step_kind {
 
 #define LQ_STEP_KIND_COUNT (LQ_STEP_SET_RECORD + 1)
 
+/* How a run has left a queue or an exchange that it was to replace. */
+enum lq_replacement_outcome {
+    LQ_NOT_ATTEMPTED, /* the run has not come to its vhost, or renames it */
+    LQ_STILL_FORMER,
+    LQ_MAYBE_REPLACED,
+    LQ_NOW_REPLACED,
+    LQ_FOUND_AS_PLANNED /* only an earlier run's work was left to finish */
+};
+
 struct lq_exchange_change;
 struct lq_handover;
 struct lq_policy;

@@ -2,6 +2,7 @@
 #include "commands/sync/run.h"
 
 #include "broker/redelivered.h"
+#include "change/migrate/outcome.h"
 #include "change/prune/deletions.h"
 #include "change/prune/records.h"
 #include "change/prune/vhost.h"
@@ -585,6 +586,11 @@ enum lq_status lq_run_end(struct lq_steps_run *run, enum lq_status status)
         struct lq_run_part *const part = lq_part_at(run, i);
 
         lq_session_close(&part->session);
+        if (part->migration && report->ending == LILYQ_STEPS_PARTLY) {
+            run->diags->vhost = part->vhost.name;
+            lq_outcomes_report(part->migration, run->diags);
+            run->diags->vhost = NULL;
+        }
         lq_private_copy_end(&part->copy, part->session.connection.vhost,
                             run->diags);
         for (size_t k = 0; k < part->copy.list.count; ++k) {
