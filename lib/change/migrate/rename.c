@@ -174,11 +174,16 @@ void lq_rename_check(const struct lq_migration_input *input,
     if (item->reverted ||
         lq_live_queue(input->live, lq_name_join(diags->arena, queue->name,
                                                 LQ_TEMPORARY_SUFFIX))) {
+        const char *how = queue->renamed_from ? "without 'renamed_from'"
+                                              : "without '--rename'";
+
+        if (queue->is_reverted) { /* the user has given neither */
+            how = "it with the arguments that it has now";
+        }
         lq_error(diags, queue->place,
                  "queue '%s' must be replaced before it takes the "
-                 "messages of queue '%s': deploy without '%s' first",
-                 queue->name, old_name,
-                 queue->renamed_from ? "renamed_from" : "--rename");
+                 "messages of queue '%s': deploy %s first",
+                 queue->name, old_name, how);
     }
     if (lq_live_queue(input->live, lq_name_join(diags->arena, old_name,
                                                 LQ_TEMPORARY_SUFFIX))) {
