@@ -53,6 +53,12 @@ def removal(key, value):
                 is_declared=False)
 
 
+# What an entry needs before it can be external.
+ITS_OWN = {"exchange_name": "theirs", "dead_letter_exchange": "theirs.dead",
+           "dead_letter_routing_key": "dead"}
+MANAGED_EXTERNAL = {"broker": {"manage_external": "yes"},
+                    "mail": {**ITS_OWN, "topology_ownership": "external"}}
+
 EDITS = [
     Edit("add an entry", None, {"audit": {}}),
     Edit("add an entry on another exchange", None, {"stock": {"exchange_name": "depot"}}),
@@ -65,9 +71,7 @@ EDITS = [
     of_entry("exchange_name", "post"),
     of_entry("routing_key", "letter"),
     of_entry("queue_type", "quorum", given={"mail": {"queue_type": "classic"}}),
-    of_entry("topology_ownership", "external", is_declared=False,
-             given={"mail": {"exchange_name": "theirs", "dead_letter_exchange": "theirs.dead",
-                             "dead_letter_routing_key": "dead"}}),
+    of_entry("topology_ownership", "external", is_declared=False, given={"mail": ITS_OWN}),
     of_entry("durable", "false"),
     of_entry("auto_delete", "true"),
     of_entry("single_active_consumer", "true"),
@@ -96,6 +100,9 @@ EDITS = [
     Edit("a policy limits the length", None, {"policy": {"max-length": 500}}),
     Edit("a policy deletes unused queues", None, {"policy": {"expires": 86400000}},
          hazard="LQ040"),
+    of_broker("manage_external", "no", given=MANAGED_EXTERNAL, is_declared=False),
+    Edit("a new bound for an external entry that lilyq deploys", None,
+         {"mail": {"retention.main_max_messages": 3000}}, given=MANAGED_EXTERNAL),
 ]
 
 

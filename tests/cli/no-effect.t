@@ -72,6 +72,13 @@ silent "$retention|policies = yes|policy_priority = 5"
 A='dead_letter_routing_key = a' B='dead_letter_routing_key = b' warns dlq_retention \
     "topology_ownership = external|dead_letter_exchange = x|$retention|policies = yes"
 
+external='topology_ownership = external|dead_letter_exchange = x|dead_letter_routing_key = k'
+warns manage_external '[broker]|manage_external = yes'
+silent '[broker]|manage_external = no'
+silent "$external|$retention|policies = yes|manage_external = yes"
+silent "$external|$retention|policies = yes|[broker:on]|manage_external = yes"
+silent "[broker]|manage_external = yes|[defaults:on]|$external"
+
 for pair in 'retry_backoff_millis = 5s' 'max_retry_backoff_millis = 5s' 'retry_jitter_ratio = 0.2'; do
     A=$pair warns "${pair%% *}" ''
     warns "${pair%% *}" "$pair"
