@@ -1,7 +1,8 @@
 """Cases of guide.t. Arguments select cases by name.
 
 Only the URLs in a command are changed, so that they lead to the test's broker.
-guide_consumer.py, guide_workflow.py, guide_recipes.py and guide_routes.py have further cases.
+guide_consumer.py, guide_lily.py, guide_workflow.py, guide_recipes.py and guide_routes.py have
+further cases.
 """
 
 import json
@@ -14,6 +15,7 @@ from harness import broker, tap
 from harness.shop import run_cases
 
 import guide_consumer
+import guide_lily
 import guide_recipes
 import guide_routes
 import guide_workflow
@@ -223,7 +225,7 @@ def an_incident_with_a_quorum_entry(shop):
 
 # The longest come first.
 CASES = [*guide_workflow.CASES, an_incident_with_a_quorum_entry, an_incident_with_a_classic_entry,
-         another_queue_type_under_a_consumer, quorum_queues, *guide_routes.CASES,
+         another_queue_type_under_a_consumer, quorum_queues, *guide_lily.CASES, *guide_routes.CASES,
          *guide_consumer.CASES, *guide_recipes.CASES, new_bounds, the_readme_for_definitions,
          new_delays, a_new_name, environments, the_readme_for_entries,
          an_incident_with_classic_queues, an_incident_with_quorum_queues, adopting_a_broker,

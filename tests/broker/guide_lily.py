@@ -1,0 +1,105 @@
+"""Cases of guide.t for Lily's own file. tests/lily follows the recipes with a real service."""
+
+from harness import broker
+
+from guide_reader import ADMINISTRATOR, DONE, IN_SYNC, SECTIONS, Reader, consuming
+from guide_recipes import run_container
+
+HEADING = "A Lily service"
+SETTINGS, ENTRY = SECTIONS[HEADING].files
+QUEUE = "orders.created"
+FORMER_BUCKET, NEW_BUCKET = (f"{QUEUE}.retry.v2.{delay}ms" for delay in (1000, 300))
+# A release with other delays, another bound and another routing key.
+RELEASE = (ENTRY.replace("attempts = 3", "attempts = 1\nretry_backoff_millis = 300")
+           .replace("main_max_messages = 100000", "main_max_messages = 50000")
+           .replace(f'\nrouting_key = "{QUEUE}"', '\nrouting_key = "order.v2"'))
+
+
+def lily_team(shop, settings=SETTINGS):
+    reader = Reader(shop)
+    reader.grant(ADMINISTRATOR)
+    reader.write("lilyq.ini", settings)
+    reader.write("lily.toml", ENTRY)
+    return reader
+
+
+def a_lily_service_from_the_gate_to_a_rename(shop):
+    reader = lily_team(shop)
+    with reader.without_vhost():
+        reader.follow(HEADING, (0, FORMER_BUCKET), IN_SYNC, part=slice(2))
+    reader.write("lily.toml", RELEASE)
+    with consuming(shop, QUEUE) as handled:
+        reader.follow(HEADING, DONE, part=slice(2, 3))
+        assert {FORMER_BUCKET, NEW_BUCKET} <= set(reader.queues())
+        for key in QUEUE, "order.v2":
+            reader.publish(1, "orders", key)
+        broker.wait_until(lambda: len(handled) == 2, "both releases' messages are handled")
+        reader.follow(HEADING, IN_SYNC, part=slice(3, 4))
+    assert FORMER_BUCKET not in reader.queues()
+    assert reader.queues()[QUEUE]["x-max-length"] == 50000
+
+    reader.publish(3, "orders", "order.v2")
+    reader.edit("lily.toml", f'name = "{QUEUE}"', 'name = "orders.placed"')
+    for command in "diff", "sync --yes":
+        status, screen = reader.at_terminal(f"lilyq {command}")
+        assert status and "--rename" in screen and "renamed_from" not in screen, screen
+    assert "'retire' in [broker] of lilyq.ini" in " ".join(screen.split()), screen
+    reader.follow(HEADING, IN_SYNC, part=slice(4, None))
+    assert QUEUE not in reader.queues() and reader.holds("orders.placed") == [0, 1, 2]
+
+
+def the_hooks_for_entries(shop):
+    heading = "Kubernetes hooks for entries"
+    reader = lily_team(shop)
+    assert SECTIONS[heading].files == ["FROM lilyq\nCOPY lilyq.ini lily.toml ./\n"]
+    secret = {name: value for name, value in reader.variables.items() if name.startswith("LILYQ_")}
+
+    def run_hook(hook):
+        """Run the one Job that has the hook, and return the topology that it leaves."""
+        job, = (each for each in SECTIONS[heading].documents
+                if hook in each["metadata"]["annotations"]["helm.sh/hook"].split(","))
+        container, = job["spec"]["template"]["spec"]["containers"]
+        status, output = run_container(reader, heading, container, secret)
+        assert status == 0, output
+        return shop.vhost.topology()
+
+    with reader.without_vhost():
+        installed = former = run_hook("pre-install")
+    reader.publish(3, "orders", QUEUE)
+    for action, file in ("upgrade", RELEASE), ("rollback", ENTRY):
+        reader.write("lily.toml", file)
+        rollout, present = run_hook(f"pre-{action}"), run_hook(f"post-{action}")
+        assert rollout.queues == former.queues | present.queues, rollout
+        assert former.bindings | present.bindings <= rollout.bindings, rollout
+        former = present
+    assert present.queues == installed.queues
+    assert reader.holds(QUEUE) == [0, 1, 2]
+
+
+def each_command_names_the_missing_key(shop):
+    settings, = SECTIONS["Your own lily.toml"].files
+    without_key = settings.replace("manage_external = yes\n", "")
+    reader = lily_team(shop, without_key)
+
+    def advises(script, expected):
+        status, screen = reader.at_terminal(script)
+        advice = "'manage_external = yes' in [broker] of lilyq.ini"
+        assert (status, " ".join(screen.split()).count(advice)) == (expected, 1), (script, screen)
+
+    for variables in "", "env -u LILYQ_MANAGEMENT_URL":
+        advises(f"{variables} lilyq apply", 4)
+        advises(f"{variables} lilyq diff", 3)
+    advises("lilyq sync --yes", 4)
+    assert QUEUE not in reader.queues()
+
+    reader.write("lilyq.ini", settings)
+    reader.prepare("lilyq apply && lilyq diff")
+    reader.write("lilyq.ini", without_key)
+    reader.edit("lily.toml", "main_max_messages = 100000", "main_max_messages = 50000")
+    for command in "apply", "migrate --live", "sync --yes", "diff":
+        advises(f"lilyq {command}", 0)
+    assert reader.queues()[QUEUE]["x-max-length"] == 100000
+
+
+CASES = [the_hooks_for_entries, a_lily_service_from_the_gate_to_a_rename,
+         each_command_names_the_missing_key]
