@@ -324,7 +324,7 @@ const struct command cmd_diff = {
         "  *  note        as planned, but worth a look\n"
         "\n"
         "It asks the management API: --management-url, or [broker] "
-        "management_url in the file; without one, it uses AMQP, which shows "
+        "management_url in lilyq.ini; without one, it uses AMQP, which shows "
         "less. The broker, user, password and virtual host are found as 'lilyq "
         "apply' finds them. With --definitions it needs no broker. With "
         "--policies it also compares the policies that 'lilyq policies' "

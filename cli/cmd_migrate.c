@@ -180,7 +180,7 @@ const struct command cmd_migrate = {
         "next run resumes.\n"
         "\n"
         "It needs the management API: --management-url, or [broker] "
-        "management_url in the file. The broker, user, password and virtual "
+        "management_url in lilyq.ini. The broker, user, password and virtual "
         "host are found as 'lilyq apply' finds them.",
     .examples = "  lilyq migrate --dry-run\n"
                 "  lilyq migrate --only orders.created\n"

@@ -179,7 +179,8 @@ static void warn_of_policies(const struct invocation *invocation,
         report_warning(invocation,
                        "the policies have the default names, so two teams in "
                        "one vhost would overwrite each other's: set "
-                       "'policy_name' in [broker]; see lilyq-tools(7)");
+                       "'policy_name' in [broker] of lilyq.ini; see "
+                       "lilyq-tools(7)");
     }
 }
 

@@ -219,7 +219,7 @@ const struct command cmd_prune = {
              "with 3 if there are any. To resume after a stop, run it again.\n"
              "\n"
              "It needs the management API: --management-url, or [broker] "
-             "management_url in the file.",
+             "management_url in lilyq.ini.",
     .examples = "  lilyq prune --dry-run\n",
     .common = {"dry-run", "owner", "against", "expect", "management-url"},
     .operands = OPERAND_FILES,

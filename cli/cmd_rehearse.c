@@ -127,7 +127,7 @@ const struct command cmd_rehearse = {
         "shortens that. It exits with 3 if a case failed, and says why.\n"
         "\n"
         "It needs an administrator of the broker and the management API: "
-        "--management-url, or [broker] management_url in the file. With "
+        "--management-url, or [broker] management_url in lilyq.ini. With "
         "--definitions, policies and bindings come from what another broker "
         "exported.",
     .examples = "  lilyq rehearse --scale 0.01 -o junit\n",

@@ -194,7 +194,7 @@ const struct command cmd_sync = {
         "a failure or a kill, run it again.\n"
         "\n"
         "It needs the management API: --management-url, or [broker] "
-        "management_url in the file.",
+        "management_url in lilyq.ini.",
     .examples = "  lilyq sync definitions.json\n"
                 "  lilyq sync --preview -o markdown\n"
                 "  lilyq sync --dry-run -o json > steps.json\n"

@@ -177,7 +177,7 @@ static enum exit_code take_key(struct invocation *invocation,
             in_file) {
             report_note(invocation,
                         "'--%s' holds until the next apply without it; '%s' in "
-                        "[broker] keeps it",
+                        "[broker] of lilyq.ini keeps it",
                         key->option->name, key->name);
         }
         return EXIT_DONE;

@@ -127,6 +127,21 @@ entry news | sed '1d; 2s/.*/[queue:news]/' >news.ini
 run "$lilyq" lint news.ini lily.toml
 like "$out" "queue_type = quorum.*$quorum" 'the text has the advice for each kind of file'
 
+reserve_port
+run "$lilyq" apply --policies --url "amqp://$closed"
+has "$err" "'management_url' in [broker] of lilyq.ini" 'apply names the file for the management URL'
+run "$lilyq" export --to-quorum lily.toml
+has "$err" "$quorum" 'export advises TOML'
+KEY='mail.*' entry mail >lily.toml
+run "$lilyq" plan
+like "$err" "LQ044 REASON' above the line\$" 'a name in TOML keeps its quotes'
+entry amq.mail >lily.toml
+has "$(advice LQ017)" "$ownership, dead_letter_exchange and dead_letter_routing_key" \
+    'advice names all keys that Lily requires of an external entry'
+settings "$key"
+is "$(advice LQ017)" 'choose another name' 'an external entry is no way out if lilyq deploys it'
+rm lilyq.ini
+
 entry mail >lily.toml
 { entry mail && KEY=mail entry copy; } >both.toml
 "$lilyq" plan -q -o definitions both.toml >export.json

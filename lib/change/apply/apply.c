@@ -140,7 +140,11 @@ static enum lq_status check_request(struct lq_apply_run *run, bool with_api)
                          diags, NULL,
                          "setting policies needs the management API: give its "
                          "URL with '--management-url', or as 'management_url' "
-                         "in [broker]");
+                         "in %s",
+                         plan->logical_count > 0
+                             ? lq_broker_section(plan->logicals->entry,
+                                                 diags->arena)
+                             : "[broker]");
     }
     if (plan->policy_count > 0) {
         return lq_error(

@@ -27,7 +27,9 @@ enum lilyq_status lilyq_export(struct lilyq *run,
                 : lq_error(
                       &run->diags, NULL,
                       "'--to-quorum' converts definitions files only; in a "
-                      "queue entry, set 'queue_type = quorum'");
+                      "queue entry, set 'queue_type = %s'",
+                      plan && lq_has_lily_entries(plan) ? "\"quorum\""
+                                                        : "quorum");
     } else if (keep_passwords) {
         status = lq_error(&run->diags, NULL,
                           "'--keep-passwords' needs '--to-quorum' and a file: "

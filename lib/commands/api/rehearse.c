@@ -57,7 +57,7 @@ static enum lq_status rehearse(struct lilyq *run,
         return lq_session_misuse(
             run, "the management API is needed to make a virtual host: "
                  "give its URL with '--management-url', or as "
-                 "'management_url' in [broker]");
+                 "'management_url' in [broker] of lilyq.ini");
     }
     status = live ? lq_client_open(connection, hooks, &run->diags,
                                    &rehearsal->client)

@@ -16,7 +16,6 @@ static const char *const external_advice[LQ_LINT_CODE_COUNT] = {
         "give each entry a dead_letter_routing_key of its own",
     [LQ_LINT_DEAD_LETTER_LOOP] = OWN_DLX,
     [LQ_LINT_DEAD_LETTER_CROSSING] = OWN_DLX,
-    [LQ_LINT_RESERVED_NAME] = "choose another name",
 };
 
 /* What the rules write as INI, and how TOML writes it. */
@@ -26,7 +25,9 @@ static const struct {
 } spellings[] = {
     {"queue_type = quorum", "queue_type = \"quorum\""},
     {"queue_type = classic", "queue_type = \"classic\""},
-    {"topology_ownership = external", "topology_ownership = \"external\""},
+    {"topology_ownership = external",
+     "topology_ownership = \"external\", dead_letter_exchange and "
+     "dead_letter_routing_key"},
     {"; lilyq:ignore", "# lilyq:ignore"},
 };
 
@@ -49,6 +50,11 @@ static const char *fit(const struct lq_lint_finding *finding,
     const bool is_external = entry->topology_ownership == LQ_EXTERNAL;
     const char *advice = finding->advice;
 
+    /* with 'manage_external', lilyq declares an external entry's names too */
+    if (finding->code == LQ_LINT_RESERVED_NAME &&
+        entry->deployment.manages_external) {
+        return "choose another name";
+    }
     if ((is_external || entry->is_managed_external) &&
         external_advice[finding->code]) {
         return external_advice[finding->code];

@@ -61,7 +61,7 @@ void lq_lint_literals(struct lq_lint_run *run, const struct lq_logical *logical)
 /* Only the first warning says how to accept a name. */
 static void warn_once(struct literal_warnings *warnings,
                       const struct lq_place *place, const char *label,
-                      const char *text)
+                      const char *text, bool is_toml)
 {
     struct lq_arena *const arena = warnings->diags->arena;
     const char *const key =
@@ -72,11 +72,12 @@ static void warn_once(struct literal_warnings *warnings,
         return;
     }
     lq_map_keep(&warnings->places, key, warnings);
-    lq_warning(warnings->diags, place, "%s %s%s", label, text,
+    lq_warning(warnings->diags, place, "%s %s%s%s", label, text,
                advise ? "; if that is intended, write '# lilyq:ignore LQ044 "
-                        "REASON' above the line, and nothing but the name "
-                        "after the '='"
-                      : "");
+                        "REASON' above the line"
+                      : "",
+               advise && !is_toml ? ", and nothing but the name after the '='"
+                                  : "");
 }
 
 static void warn_entry(struct literal_warnings *warnings,
@@ -96,7 +97,7 @@ static void warn_entry(struct literal_warnings *warnings,
                           ? "LQ044 [defaults]"
                           : lq_format(arena, "LQ044 %s",
                                       lq_entry_label(arena, entry)),
-                      text);
+                      text, entry->in_lily_file);
         }
     }
 }
@@ -118,7 +119,8 @@ static void warn_setting(struct literal_warnings *warnings,
                            LQ_LINT_NAME_AS_WRITTEN) &&
         (key == LQ_BROKER_KEY_vhost || key == LQ_BROKER_KEY_username)) {
         warn_once(warnings, &line.place,
-                  broker->environment ? "the environment's" : "[broker]", text);
+                  broker->environment ? "the environment's" : "[broker]", text,
+                  false);
     }
 }
 
