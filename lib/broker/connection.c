@@ -117,9 +117,11 @@ const char *lq_tls_untrusted(int error, const struct lq_connection *connection,
         return lq_format(
             arena,
             "the peer's certificate is signed by no authority in "
-            "%s%s%s: give the file of the authority that signed it",
+            "%s%s%s%s: give the file of the authority that signed it",
             file ? "'" : "the system's certificates", file ? file : "",
-            file ? "'" : "");
+            file ? "'" : "",
+            file && connection->tls_ca_adds ? " or the system's certificates"
+                                            : "");
     default:
         return lq_format(arena, "the peer's certificate is refused: %s",
                          X509_verify_cert_error_string(error));

@@ -27,6 +27,7 @@ struct lq_connection {
     bool external_login;  /* the URL allows SASL EXTERNAL only */
     bool tls;
     bool insecure;           /* neither peer nor host name is verified */
+    bool tls_ca_adds;        /* the system's count beside tls_ca_file */
     const char *tls_ca_file; /* NULL: the system's certificates */
     const char *tls_cert_file;
     const char *tls_key_file;        /* NULL: in tls_cert_file too */

@@ -24,6 +24,7 @@ struct endpoint {
     struct lq_connection proxy;       /* of the same; no host: none */
     enum lilyq_broker_check check;    /* of the same */
     bool check_writes;
+    bool tls_ca_adds; /* as in struct lq_connection */
     bool is_default; /* no URL was given */
 };
 
@@ -181,6 +182,22 @@ enum lq_status lq_set_broker_check(enum lilyq_broker_check check, bool writes,
     copy->check = check;
     copy->check_writes = writes;
     *management = &copy->url;
+    return LQ_OK;
+}
+
+enum lq_status lq_keep_system_authorities(struct lq_diags *diags,
+                                          const struct lilyq_url **url)
+{
+    if (!*url) {
+        return lq_error(diags, NULL, "authorities need a URL that was read");
+    }
+    struct endpoint *const copy =
+        lq_clone(diags->arena, endpoint_of(*url), sizeof(*copy));
+    if (!copy) {
+        return LQ_NOMEM;
+    }
+    copy->tls_ca_adds = true;
+    *url = &copy->url;
     return LQ_OK;
 }
 
@@ -365,6 +382,7 @@ enum lq_status lq_resolve(const struct lilyq_connection *connection,
             check_parameters(&out->ways[i], connection, &broker->place, diags);
         complete(&out->ways[i], connection);
         out->ways[i].links = links;
+        out->ways[i].tls_ca_adds = broker->tls_ca_adds;
         if (status == LQ_OK) {
             status = keep_tls_streams(&out->ways[i], diags);
         }
@@ -432,6 +450,8 @@ enum lq_status lq_resolve_management(const struct lilyq_connection *connection,
     peer->vhost = way->vhost;
     peer->links = way->links;
     peer->insecure = way->insecure;
+    peer->tls_ca_adds = way->tls_ca_adds;
+    out->proxy.tls_ca_adds = way->tls_ca_adds;
     peer->connect_timeout_millis = way->connect_timeout_millis;
     peer->timeout_millis = way->timeout_millis;
     peer->answer_timeout_millis = way->answer_timeout_millis;

@@ -54,6 +54,11 @@ lq_set_broker_check(enum lilyq_broker_check check, bool writes,
                     struct lq_diags *diags,
                     const struct lilyq_url **management) LQ_CHECK;
 
+/* See lilyq_keep_system_authorities(). */
+enum lq_status
+lq_keep_system_authorities(struct lq_diags *diags,
+                           const struct lilyq_url **url) LQ_CHECK;
+
 /* Whether the connection has a management API. */
 bool lq_has_management(const struct lilyq_connection *connection);
 

@@ -172,8 +172,12 @@ static enum lq_status load_authorities(struct lq_link *link, SSL_CTX *context)
     (void)X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context),
                                       X509_V_FLAG_PARTIAL_CHAIN);
     ERR_clear_error();
+    if ((!file || link->connection.tls_ca_adds) &&
+        !lq_tls_trust_system(context)) {
+        return LQ_NOMEM;
+    }
     if (!file) {
-        return lq_tls_trust_system(context) ? LQ_OK : LQ_NOMEM;
+        return LQ_OK;
     }
     return (kept ? use_certificates(context, kept, true)
                  : SSL_CTX_load_verify_locations(context, file, NULL))

@@ -253,19 +253,23 @@ static CURLcode trust_system(CURL *easy, void *context, void *data)
 /*
  * libcurl's own authorities ignore SSL_CERT_FILE and SSL_CERT_DIR. They give
  * way to a file that is named, or else to those of AMQP if libcurl has the same
- * TLS library.
+ * TLS library. A file that only adds authorities counts beside the latter.
  */
 static CURLcode set_authorities(const struct lq_management *management)
 {
     CURL *const easy = management->easy;
+    const struct lq_connection *const peer = &management->peer;
 
-    if (!management->peer.tls_ca_file) {
-        if (management->settings->proxy.tls_ca_file ||
-            management->peer.insecure ||
-            !lq_tls_is_ours(curl_version_info(CURLVERSION_NOW)->ssl_version) ||
-            curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, trust_system)) {
-            return CURLE_OK;
-        }
+    if (peer->tls_ca_file && !peer->tls_ca_adds) {
+        return curl_easy_setopt(easy, CURLOPT_CAPATH, (char *)NULL);
+    }
+    if ((management->settings->proxy.tls_ca_file && !peer->tls_ca_adds) ||
+        peer->insecure ||
+        !lq_tls_is_ours(curl_version_info(CURLVERSION_NOW)->ssl_version) ||
+        curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, trust_system)) {
+        return CURLE_OK;
+    }
+    if (!peer->tls_ca_file) {
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO, (char *)NULL);
     }
     return curl_easy_setopt(easy, CURLOPT_CAPATH, (char *)NULL);
