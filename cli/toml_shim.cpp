@@ -113,6 +113,31 @@ size_t digits_for(json_t *value)
     return digits;
 }
 
+// Reports only the lines of a value and of its parts, so that the library can
+// find what stands in a wrong table.
+void report_places(const toml::node &node, const std::string &path,
+                   const toml_callbacks &callbacks)
+{
+    constexpr size_t max_path_bytes = 128; // bounds the recursion
+
+    if (path.size() > max_path_bytes) {
+        return;
+    }
+    callbacks.place(callbacks.data, node.source().begin.line, path.c_str());
+    if (const toml::table *table = node.as_table()) {
+        for (auto &&[key, value] : *table) {
+            report_places(value, path + "." + key.data(), callbacks);
+        }
+    } else if (node.is_array_of_tables()) {
+        const toml::array &items = *node.as_array();
+
+        for (size_t i = 0; i < items.size(); ++i) {
+            report_places(items[i], path + "[" + std::to_string(i) + "]",
+                          callbacks);
+        }
+    }
+}
+
 // The other tables are the application's, and may have what JSON cannot hold.
 void report_values(const toml::table &root, const toml_callbacks &callbacks)
 {
@@ -130,6 +155,11 @@ void report_values(const toml::table &root, const toml_callbacks &callbacks)
 
             require_memory(json_object_set(document.get(), key, member.get()) ==
                            0);
+        }
+    }
+    for (auto &&[key, value] : root) {
+        if (json_object_get(document.get(), key.data()) == nullptr) {
+            report_places(value, key.data(), callbacks);
         }
     }
     require_memory(json_dump_callback(

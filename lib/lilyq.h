@@ -382,8 +382,8 @@ enum lilyq_info {
      */
     LILYQ_INFO_OWNER_FILES,
     /*
-     * Number, after a rollback: the queues of LILYQ_INFO_NO_CONSUMER_COUNT whose
-     * application has not got all its former queues back.
+     * Number, after a rollback: the queues of LILYQ_INFO_NO_CONSUMER_COUNT
+     * whose application has not got all its former queues back.
      */
     LILYQ_INFO_LOCKED_OUT_COUNT,
     /* Number: 1 if the last apply has changed its owner's list, or would. */
@@ -393,6 +393,8 @@ enum lilyq_info {
      * queues that it has created, printable.
      */
     LILYQ_INFO_NEW_QUEUES,
+    /* Text: the loaded TOML files with entries or errors, each on a line. */
+    LILYQ_INFO_LILY_FILES,
 };
 
 /* A command of the program that ends drift. The run owns it. */
@@ -429,7 +431,8 @@ LILYQ_API enum lilyq_status lilyq_get_info_text(const struct lilyq *run,
 /*
  * Adds a file, or the entry files of a directory. LILYQ_INVALID if its content
  * is wrong, or if lilyq_plan() was called already; LILYQ_IO if it cannot be
- * read.
+ * read. TOML without entries is valid here; lilyq_plan() refuses it unless
+ * another file has a topology.
  */
 LILYQ_API enum lilyq_status lilyq_load_file(struct lilyq *run, const char *path,
                                             enum lilyq_input input);
@@ -599,7 +602,8 @@ LILYQ_API enum lilyq_status lilyq_broker_setting(struct lilyq *run,
  * Finds a key of [rabbitmq.consumer], such as "vhost" or
  * "tls.client_private_key", in the document with that index among those that
  * have the table; false past the last one. For JSON, whose connection is not
- * meant to be used, `withheld` is the name of the document.
+ * meant to be used, `withheld` is the name of the document. TOML without
+ * entries counts only if no other document has a connection.
  */
 LILYQ_API bool lilyq_consumer_setting(struct lilyq *run, size_t index,
                                       const char *key,
@@ -795,6 +799,14 @@ enum lilyq_broker_check {
 LILYQ_API enum lilyq_status
 lilyq_set_broker_check(struct lilyq *run, enum lilyq_broker_check check,
                        bool writes, const struct lilyq_url **management);
+
+/*
+ * Replaces `*url`, of lilyq_read_url(), by a URL with which a connection trusts
+ * the system's authorities as well as those of its `tls_ca_file`, also for the
+ * management API. LILYQ_OK, LILYQ_INVALID or LILYQ_NOMEM.
+ */
+LILYQ_API enum lilyq_status
+lilyq_keep_system_authorities(struct lilyq *run, const struct lilyq_url **url);
 
 /*
  * How to reach a broker; zeroed fields mean the default. `url` may be a list,

@@ -284,12 +284,14 @@ enum lilyq_status lilyq_broker_setting(struct lilyq *run, const char *key,
 bool lilyq_consumer_setting(struct lilyq *run, size_t index, const char *key,
                             struct lilyq_setting *out)
 {
-    const struct lq_consumer_settings *const consumers =
-        run->config.consumers.items;
+    const struct lq_array *const all = run->config.consumers.count > 0
+                                           ? &run->config.consumers
+                                           : &run->config.fallback_consumers;
+    const struct lq_consumer_settings *const consumers = all->items;
     const struct lq_consumer_value *given = NULL;
 
     *out = (struct lilyq_setting){.kind = LILYQ_SETTING_ABSENT};
-    if (index >= run->config.consumers.count) {
+    if (index >= all->count) {
         return false;
     }
     given = lq_consumer_get(&consumers[index], key);
@@ -336,6 +338,12 @@ enum lilyq_status lilyq_set_broker_check(struct lilyq *run,
 {
     return lq_session_end(
         run, lq_set_broker_check(check, writes, &run->diags, management));
+}
+
+enum lilyq_status lilyq_keep_system_authorities(struct lilyq *run,
+                                                const struct lilyq_url **url)
+{
+    return lq_session_end(run, lq_keep_system_authorities(&run->diags, url));
 }
 
 enum lilyq_status lilyq_resolve(struct lilyq *run,

@@ -68,6 +68,7 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
     if (run->stage != LQ_STAGE_LOADING) {
         return (enum lilyq_status)run->outcome;
     }
+    lq_config_require_entries(&run->config, &run->diags);
     lq_session_check_environments(run);
     lq_config_check_owners(&run->config, owner != NULL, &run->diags);
     run->wanted.owner = owner ? owner : lq_config_owner(&run->config);

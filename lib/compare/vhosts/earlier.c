@@ -97,6 +97,7 @@ static enum lq_status plan_entries(struct lq_earlier *earlier,
         take_present_settings(&config, earlier->wanted->config, own.arena);
     }
     lq_set_deployment(&config, &config.entries, own.arena);
+    status = lq_worse(status, lq_config_require_entries(&config, &own));
     if (status != LQ_NOMEM) {
         status = lq_worse(status, lq_plan_build(config.entries.items,
                                                 config.entries.count, &own,

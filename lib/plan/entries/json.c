@@ -8,6 +8,7 @@
 #include "core/model/owner_name.h"
 #include "core/model/schema.h"
 #include "plan/entries/consumer.h"
+#include "plan/entries/lily_keys.h"
 #include "plan/entries/owner.h"
 #include "plan/entries/removals.h"
 #include "plan/entries/value.h"
@@ -19,6 +20,7 @@ struct entry_reader {
     struct lq_config *config;
     struct lq_diags *diags;
     const char *file;
+    bool is_toml;             /* so Lily may read the file too */
     struct lq_entry blank;    /* has the schema's defaults */
     struct lq_keys fields;    /* of a queue, the nested ones included */
     struct lq_keys retention; /* by their names in the object `retention` */
@@ -83,6 +85,12 @@ static void report_type(const struct entry_reader *reader,
                      member, found(reader, node)));
 }
 
+/* Whether a name in a TOML file is one that only lilyq.ini can have. */
+static bool is_broker_key(const struct entry_reader *reader, const char *name)
+{
+    return reader->is_toml && lq_key_find(LQ_SECTION_BROKER, name);
+}
+
 static void report_unknown(const struct entry_reader *reader,
                            struct lq_entry *entry, const struct lq_keys *keys,
                            const char *name)
@@ -106,6 +114,16 @@ static void report_unknown(const struct entry_reader *reader,
     if (keys == &reader->fields &&
         (lq_keys_get(&reader->retention, name) || lq_keys_get(keys, name))) {
         text = lq_format(arena, "'%s' must be in the object 'retention'", name);
+    } else if (is_broker_key(reader, name)) {
+        text = lq_format(
+            arena,
+            "unknown field '%s'; it belongs in [broker] of " LQ_INI_BESIDE,
+            name);
+    } else if (reader->is_toml && key == lq_key_of(LQ_RENAMED_FROM)) {
+        text = lq_format(arena,
+                         "unknown field '%s'; to rename a queue, give sync or "
+                         "migrate '--rename OLD=NEW'",
+                         name);
     } else if (meant) {
         text = lq_format(arena, "unknown field '%s'; %s", name,
                          lq_key_suggestion(key, meant, name, arena));
@@ -239,7 +257,12 @@ static void check_topology(const struct entry_reader *reader, json_t *topology)
         const struct lq_trial trial = lq_trial_begin(reader->diags);
         const char *const name = json_object_iter_key(at);
 
-        if (!lq_str_equal(name, "queues")) {
+        if (is_broker_key(reader, name)) {
+            lq_error(
+                reader->diags, &place,
+                "unknown field '%s'; it belongs in [broker] of " LQ_INI_BESIDE,
+                name);
+        } else if (!lq_str_equal(name, "queues")) {
             lq_error(reader->diags, &place, "unknown field '%s'; %s", name,
                      lq_suggest(name, words, 1)
                          ? "did you mean 'queues'?"
@@ -278,6 +301,12 @@ void lq_consumer_read(const json_t *table, const struct lq_place *place,
     }
 }
 
+void lq_report_no_queues(const char *file, struct lq_diags *diags)
+{
+    lq_error(diags, &(struct lq_place){.file = file},
+             "'queues' is required, at the top or in 'rabbitmq.topology'");
+}
+
 /* Finds the queues in one of their two places, and reads them. */
 static void read_document(const struct entry_reader *reader, json_t *document)
 {
@@ -309,17 +338,16 @@ static void read_document(const struct entry_reader *reader, json_t *document)
         read_queues(reader, "queues", top);
     } else if (nested) {
         read_queues(reader, "rabbitmq.topology.queues", nested);
-    } else if (diags->error_count == errors) {
-        lq_error(diags, &place,
-                 "'queues' is required, at the top or in 'rabbitmq.topology'");
+    } else if (diags->error_count == errors && !reader->is_toml) {
+        lq_report_no_queues(reader->file, diags);
     }
 }
 
-static void load_tree(struct lq_config *config, const char *file,
+static void load_tree(struct lq_config *config, const char *file, bool is_toml,
                       json_t *document, struct lq_diags *diags)
 {
     struct entry_reader reader = {
-        .config = config, .diags = diags, .file = file};
+        .config = config, .diags = diags, .file = file, .is_toml = is_toml};
     const struct lq_place place = {.file = file};
 
     lq_fill_defaults(&reader.blank, diags->arena);
@@ -382,8 +410,8 @@ static enum lq_status collect_queue(void *data,
     return json_array_append(list->items, element->value) ? LQ_NOMEM : LQ_OK;
 }
 
-void lq_json_load(struct lq_config *config, const char *file, const char *text,
-                  size_t length, struct lq_diags *diags)
+static void load_text(struct lq_config *config, const char *file, bool is_toml,
+                      const char *text, size_t length, struct lq_diags *diags)
 {
     struct queue_list list = {diags, file, json_array(), 0};
     const struct lq_json_source source = {file, text, length};
@@ -398,7 +426,7 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
             json_object_set(document, "queues", list.items)) {
             lq_arena_note(diags->arena, LQ_NOMEM);
         }
-        load_tree(config, file, document, diags);
+        load_tree(config, file, is_toml, document, diags);
         lq_warn_misspelt_members(&source, document, diags);
         if (json_object_get(document, lq_removal_members[LQ_RETIRE]) ||
             json_object_get(document, lq_removal_members[LQ_FORGET])) {
@@ -408,6 +436,24 @@ void lq_json_load(struct lq_config *config, const char *file, const char *text,
         (void)json_object_clear(document); /* frees it before the arena would */
     }
     json_decref(list.items);
+}
+
+void lq_json_load(struct lq_config *config, const char *file, const char *text,
+                  size_t length, struct lq_diags *diags)
+{
+    load_text(config, file, false, text, length, diags);
+}
+
+bool lq_json_load_toml(struct lq_config *config, const char *file,
+                       const char *text, size_t length, struct lq_diags *diags)
+{
+    const bool had_list = config->has_queue_list;
+
+    config->has_queue_list = false;
+    load_text(config, file, true, text, length, diags);
+    const bool has_list = config->has_queue_list;
+    config->has_queue_list |= had_list;
+    return has_list;
 }
 
 static bool is_any_key(const struct lq_json_scan *scan, const char *const *keys)

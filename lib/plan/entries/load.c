@@ -23,6 +23,8 @@ void lq_config_init(struct lq_config *config)
         .definitions.item_size = sizeof(struct lq_json_source),
         .unclear_texts.item_size = sizeof(struct lq_diag),
         .remarks.item_size = sizeof(struct lq_remark),
+        .files_without_entries.item_size = sizeof(const char *),
+        .fallback_consumers.item_size = sizeof(struct lq_consumer_settings),
         .consumers.item_size = sizeof(struct lq_consumer_settings)};
 }
 
@@ -144,7 +146,7 @@ static enum language find_language(const struct lq_document *document)
     lq_lines_init(&lines, document->text, document->length);
     while (lq_lines_next(&lines, &line)) {
         if (begins(&line, "[[") || begins(&line, "[rabbitmq") ||
-            begins(&line, "rabbitmq.")) {
+            begins(&line, "rabbitmq.") || begins(&line, "[queue_client]")) {
             return LANGUAGE_TOML;
         }
         if (!is_toml &&
@@ -203,7 +205,14 @@ static void load_entries(struct lq_config *config, const char *file,
                      : "it takes queue entries, as 'lilyq init' writes them, "
                        "or definitions, as 'lilyq export' prints them");
     } else if (language == LANGUAGE_TOML) {
+        const size_t without_entries = config->files_without_entries.count;
+
         lq_toml_load(config, file, text, length, diags);
+        if (config->files_without_entries.count == without_entries) {
+            config->lily_files.arena = diags->arena;
+            lq_buffer_add(&config->lily_files, document->name);
+            lq_buffer_add(&config->lily_files, "\n");
+        }
     } else {
         lq_ini_load(config, file, text, length, diags);
     }
@@ -297,4 +306,21 @@ enum lq_status lq_load_file(struct lq_config *config, const char *path,
                                             input, diags));
     }
     return status;
+}
+
+enum lq_status lq_config_require_entries(const struct lq_config *config,
+                                         struct lq_diags *diags)
+{
+    const struct lq_array *const files = &config->files_without_entries;
+
+    /* a file of lily_files has a list of queues, or else an error of its own */
+    if (files->count == 0 || config->entries.count > 0 ||
+        config->has_queue_list || config->definitions.count > 0 ||
+        config->lily_files.length > 0) {
+        return LQ_OK;
+    }
+    for (size_t i = 0; i < files->count; ++i) {
+        lq_report_no_queues(lq_array_pointer(files, i), diags);
+    }
+    return LQ_INVALID;
 }

@@ -35,6 +35,10 @@ struct lq_config {
     bool allows_owners;        /* the files may name different owners */
     const char *environment;   /* whose [defaults:NAME] count, or NULL */
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */
+    /* The same of TOML without entries; they count if there is no other. */
+    struct lq_array fallback_consumers;
+    struct lq_array files_without_entries; /* const char *, of such TOML */
+    struct lq_buffer lily_files;           /* LILYQ_INFO_LILY_FILES */
     lilyq_toml_parser toml_parser; /* NULL: TOML is refused */
     char *const *variables;        /* of lilyq_set_variables(), or NULL */
     struct lq_array removals;      /* of JSON entries: entries/removals.h */
@@ -120,6 +124,13 @@ enum lq_status lq_load_file(struct lq_config *config, const char *path,
                             struct lq_diags *diags) LQ_CHECK;
 
 /*
+ * Call this once all documents are loaded. Refuses TOML without entries, such
+ * as Cargo.toml, unless another document has a topology.
+ */
+enum lq_status lq_config_require_entries(const struct lq_config *config,
+                                         struct lq_diags *diags);
+
+/*
  * Adds what an INI text says, and reports what is wrong with it. `file` is what
  * messages call it; both it and the text live as long as the arena of `diags`.
  */
@@ -133,7 +144,17 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
 void lq_json_load(struct lq_config *config, const char *file, const char *text,
                   size_t length, struct lq_diags *diags);
 
-/* The same for TOML, with lines in place of paths. */
+/*
+ * The same for the JSON that a TOML parser has written. Returns whether it has
+ * a list of queues, which is not required.
+ */
+bool lq_json_load_toml(struct lq_config *config, const char *file,
+                       const char *text, size_t length, struct lq_diags *diags);
+
+/* Adds the error that a document has no list of queues. */
+void lq_report_no_queues(const char *file, struct lq_diags *diags);
+
+/* As lq_json_load() for TOML, with lines in place of paths. */
 void lq_toml_load(struct lq_config *config, const char *file, const char *text,
                   size_t length, struct lq_diags *diags);
 

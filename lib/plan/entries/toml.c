@@ -12,6 +12,7 @@
 #include "plan/entries/consumer.h"
 #include "plan/entries/ini_lines.h"
 #include "plan/entries/lily.h"
+#include "plan/entries/lily_keys.h"
 #include "plan/entries/toml_limits.h"
 
 #include <string.h>
@@ -28,6 +29,7 @@ struct toml_reader {
     struct lq_lines start; /* the text, before its first line */
     struct lq_buffer json;
     struct lq_map lines; /* unsigned, by printable path */
+    struct lq_array paths; /* const char *, the keys of `lines` */
 };
 
 static int take_json(void *data, const char *bytes, size_t length)
@@ -45,8 +47,11 @@ static void take_place(void *data, unsigned line, const char *path)
         strlen(path) <= PATH_MAX_BYTES ? lq_alloc(arena, sizeof(*slot)) : NULL;
 
     if (slot) {
+        const char *const shown = lq_shown(arena, path);
+
         *slot = line;
-        lq_map_keep(&reader->lines, lq_shown(arena, path), slot);
+        lq_map_keep(&reader->lines, shown, slot);
+        lq_array_add(&reader->paths, &shown, arena);
     }
 }
 
@@ -60,6 +65,30 @@ static void take_comment(void *data, unsigned line, const char *text)
                          reader->diags->arena);
 }
 
+/* What to add to a syntax error in a line that was written as INI; or "". */
+static const char *advise_syntax(const struct toml_reader *reader,
+                                 unsigned number)
+{
+    enum lq_header_kind section = LQ_HEADER_UNKNOWN;
+    struct lq_lines lines = reader->start;
+    struct lq_line line;
+
+    while (lq_lines_next(&lines, &line) && line.number <= number) {
+        if (line.length == 0) {
+            continue;
+        }
+        if (line.number == number && *line.text == ';') {
+            return "; a comment begins with '#'";
+        }
+        if (*line.text == '[') {
+            section = lq_header_kind_of(&line);
+        }
+    }
+    return section == LQ_HEADER_BROKER || section == LQ_HEADER_DEFAULTS
+               ? "; this section belongs in " LQ_INI_BESIDE
+               : "";
+}
+
 /* A parser may quote the value at fault, which may be a password. */
 static void take_error(void *data, unsigned line, const char *text)
 {
@@ -71,10 +100,11 @@ static void take_error(void *data, unsigned line, const char *text)
     const char *const saw = strstr(cause, ", saw ");
     const char *const cut = saw ? saw : strstr(cause, ": '");
 
-    lq_error(reader->diags, &place, "invalid TOML: %s%s",
+    lq_error(reader->diags, &place, "invalid TOML: %s%s%s",
              lq_printable(reader->diags->arena, cause,
                           cut ? (size_t)(cut - cause) : strlen(cause)),
-             cut && !saw ? strrchr(cut, '\'') + 1 : "");
+             cut && !saw ? strrchr(cut, '\'') + 1 : "",
+             advise_syntax(reader, line));
 }
 
 /* Reports the first line that must not reach the parser, and returns false. */
@@ -113,20 +143,9 @@ static void locate(const struct toml_reader *reader, struct lq_place *place)
     }
 }
 
-/* The table of a service that publishes, or NULL. */
-static const json_t *find_publisher(const struct toml_reader *reader)
-{
-    return line_of(reader, LQ_PUBLISHER_TABLE)
-               ? json_object_get(lq_json_try(lq_buffer_text(&reader->json),
-                                             reader->json.length,
-                                             LQ_JSON_BINARY,
-                                             reader->diags->arena),
-                                 LQ_PUBLISHER_TABLE)
-               : NULL;
-}
-
 /* Completes the file's connections, which are the consumers from `first` on. */
-static void load_connections(const struct toml_reader *reader, size_t first)
+static void load_connections(const struct toml_reader *reader,
+                             const json_t *publisher, size_t first)
 {
     struct lq_config *const config = reader->config;
 
@@ -134,8 +153,7 @@ static void load_connections(const struct toml_reader *reader, size_t first)
         lq_lily_refuse_topology(reader->file, config->variables, reader->diags);
     }
     if (config->variables && first == config->consumers.count) {
-        lq_lily_add_connections(config, reader->file, find_publisher(reader),
-                                reader->diags);
+        lq_lily_add_connections(config, reader->file, publisher, reader->diags);
     }
     for (size_t i = first; i < config->consumers.count; ++i) {
         struct lq_consumer_settings *const consumer =
@@ -152,16 +170,17 @@ static void load_connections(const struct toml_reader *reader, size_t first)
     }
 }
 
-static void load_values(const struct toml_reader *reader)
+/* Returns whether the file has a list of queues. */
+static bool load_entries(const struct toml_reader *reader)
 {
     struct lq_config *const config = reader->config;
     const struct lq_array *const problems = &reader->diags->items;
     const size_t first_problem = problems->count;
     const size_t first_entry = config->entries.count;
-    const size_t consumer = config->consumers.count;
+    const bool has_list =
+        lq_json_load_toml(config, reader->file, lq_buffer_text(&reader->json),
+                          reader->json.length, reader->diags);
 
-    lq_json_load(config, reader->file, lq_buffer_text(&reader->json),
-                 reader->json.length, reader->diags);
     for (size_t i = first_problem; i < problems->count; ++i) {
         struct lq_diag *const problem = lq_array_at(problems, i);
         const char *const path = problem->place.path;
@@ -186,7 +205,42 @@ static void load_values(const struct toml_reader *reader)
         locate(reader, &entry->place);
         entry->in_lily_file = true;
     }
-    load_connections(reader, consumer);
+    return has_list;
+}
+
+static void load_values(const struct toml_reader *reader)
+{
+    struct lq_config *const config = reader->config;
+    struct lq_diags *const diags = reader->diags;
+    const size_t errors = diags->error_count;
+    const size_t first = config->consumers.count;
+    const bool has_list = load_entries(reader);
+    json_t *const values =
+        lq_json_try(lq_buffer_text(&reader->json), reader->json.length,
+                    LQ_JSON_BINARY, diags->arena);
+    const json_t *const publisher = json_object_get(values, LQ_PUBLISHER_TABLE);
+    const struct lq_toml_document document = {reader->file, values,
+                                              &reader->paths, &reader->lines};
+    const bool hides_entries = lq_lily_check_keys(&document, diags);
+
+    /* if the run went on without this file, sync would delete its queues */
+    if (hides_entries && !has_list && diags->error_count == errors) {
+        lq_report_no_queues(reader->file, diags);
+    }
+    /* Lily's variables say nothing about a file such as Cargo.toml */
+    if (has_list || publisher || config->consumers.count > first) {
+        load_connections(reader, publisher, first);
+    }
+    (void)json_object_clear(values); /* frees it before the arena would */
+    if (has_list || diags->error_count > errors) {
+        return;
+    }
+    lq_array_add(&config->files_without_entries, &reader->file, diags->arena);
+    for (size_t i = first; i < config->consumers.count; ++i) {
+        lq_array_add(&config->fallback_consumers,
+                     lq_array_at(&config->consumers, i), diags->arena);
+    }
+    config->consumers.count = first;
 }
 
 /*
@@ -223,6 +277,7 @@ void lq_toml_load(struct lq_config *config, const char *file, const char *text,
 
     lq_lines_init(&reader.start, text, length);
     lq_buffer_init(&reader.json, diags->arena);
+    lq_array_init(&reader.paths, sizeof(const char *));
     lq_map_init(&reader.lines, diags->arena);
     if (!config->toml_parser) {
         lq_error(diags, &place,
