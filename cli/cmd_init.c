@@ -1,5 +1,7 @@
 #include "command.h"
+#include "core/base/text.h"
 #include "core/model/schema.h"
+#include "input.h"
 #include "output.h"
 #include "owner.h"
 
@@ -39,6 +41,25 @@ static const char short_file[] =
     ";management_url = http://localhost:15672\n"
     ";policies = yes\n";
 
+/* Has no entry, since one would take the place of those in Lily's file. */
+static const char settings_file[] =
+    "# Settings for the entries in Lily's file. lilyq reads both files if you "
+    "name\n"
+    "# neither. Add no entry here. All keys: 'lilyq init --full'.\n"
+    "\n"
+    "[broker]\n"
+    ";management_url = http://localhost:15672\n"
+    "\n"
+    "# Sets the policies that keep quorum queues from losing messages.\n"
+    ";policies = yes\n"
+    "\n"
+    "# lilyq deploys the entries with topology_ownership = \"external\". "
+    "Their\n"
+    "# consumers declare nothing, so a release need not stop them.\n"
+    ";manage_external = yes\n"
+    "\n"
+    "# Lets 'lilyq sync' delete what leaves Lily's file.\n";
+
 /* Prints the line of a key; as a comment, unless the file needs the key. */
 static void print_value(struct invocation *invocation, const struct lq_key *key)
 {
@@ -71,7 +92,8 @@ static enum group group_of(const struct lq_key *key)
                : GROUP_DEFAULTS;
 }
 
-static void print_key(struct invocation *invocation, const struct lq_key *key)
+static void print_key(struct invocation *invocation, const struct lq_key *key,
+                      bool is_for_lily)
 {
     struct output *const output = &invocation->output;
     struct lq_arena *const arena = invocation->arena;
@@ -84,6 +106,11 @@ static void print_key(struct invocation *invocation, const struct lq_key *key)
                                    key_accepts(arena, key),
                                    key->default_text ? ", by default " : "",
                                    key->default_text ? key->default_text : ""));
+    if (is_for_lily && (lq_str_equal(key->name, "policies") ||
+                        lq_str_equal(key->name, "manage_external"))) {
+        output_format(output, ";%s = yes\n", key->name);
+        return;
+    }
     print_value(invocation, key);
 }
 
@@ -120,6 +147,16 @@ static enum exit_code run_command(struct invocation *invocation)
     if (!owner_is_valid(invocation)) {
         return EXIT_INVALID;
     }
+    const char *const lily_file = input_lily_file(invocation);
+    if (lily_file) {
+        report_note(invocation, "no sample entry: the entries are those of %s",
+                    lq_shown(invocation->arena, lily_file));
+    }
+    if (lily_file && !option_text(invocation, &option_full)) {
+        output_text(output, settings_file);
+        print_value(invocation, &lq_keys[LQ_BROKER_KEY_owner]);
+        return output_finish(invocation);
+    }
     if (!option_text(invocation, &option_full)) {
         output_text(output, short_file);
         if (option_text(invocation, &option_printed_owner)) {
@@ -130,8 +167,10 @@ static enum exit_code run_command(struct invocation *invocation)
         }
         return output_finish(invocation);
     }
+    output_format(output, "# lilyq.ini: %s, see lilyq.ini(5)\n",
+                  lily_file ? "settings for the entries in Lily's file"
+                            : "queue entries");
     output_text(output,
-                "# lilyq.ini: queue entries, see lilyq.ini(5)\n"
                 "#\n"
                 "#   lilyq plan --fail-on error   checks this file, without a "
                 "broker\n"
@@ -141,17 +180,23 @@ static enum exit_code run_command(struct invocation *invocation)
                 "#   lilyq sync                   also replaces and removes\n"
                 "#\n");
     output_wrapped(output, "# ", "# ",
-                   "Lines that start with '#' or ';' are comments. A key "
-                   "after a ';' shows its default, or an example if "
-                   "it has none.");
+                   lily_file
+                       ? "Lines that start with '#' or ';' are comments. Add "
+                         "no entry here: Lily's file would no longer be read."
+                       : "Lines that start with '#' or ';' are comments. A key "
+                         "after a ';' shows its default, or an example if "
+                         "it has none.");
     for (size_t i = 0; i < LQ_COUNT_OF(parts); ++i) {
+        if (lily_file && parts[i].group != GROUP_BROKER) {
+            continue;
+        }
         output_text(output, "\n");
         output_wrapped(output, "# ", "# ", parts[i].intro);
         output_text(output, parts[i].header);
         for (const struct lq_key *key = lq_keys; key < lq_keys + lq_key_count;
              ++key) {
             if (group_of(key) == parts[i].group && key != lq_key_of(LQ_NAME)) {
-                print_key(invocation, key);
+                print_key(invocation, key, lily_file != NULL);
             }
         }
     }
@@ -163,7 +208,8 @@ const struct command cmd_init = {
     .synopsis = "",
     .summary = "print a file to start from",
     .about = "Prints a short configuration with one queue entry. With --full, "
-             "the file lists and explains every key.",
+             "the file lists and explains every key. Beside the entries of a "
+             "lily.toml, it has only [broker].",
     .examples = "  lilyq init --owner shop > lilyq.ini\n"
                 "  lilyq plan -o tree --fail-on error\n"
                 "  lilyq apply\n"

@@ -992,6 +992,50 @@ static enum exit_code set_check(const struct search *search,
                                use == USE_DECLARE || use == USE_POLICIES, api));
 }
 
+/* Says so, and returns true, unless a file's URL has the addresses in use. */
+static bool report_other_broker(const struct search *search, const char *used,
+                                const struct lilyq_setting *url)
+{
+    const struct invocation *const invocation = search->invocation;
+    const struct lilyq_connection connection = {
+        .url = url->text, .username = "", .password = ""};
+    struct lilyq_target named;
+
+    if (!url->text || !address_find(invocation->arena, connection, &named)) {
+        report_note(invocation, "%s chooses broker %s, and overrides %s",
+                    search->application, used, url->place);
+        return true;
+    }
+    if (address_list_is_among(invocation->arena, used, named.addresses)) {
+        return false;
+    }
+    report_warning(invocation,
+                   "%s chooses broker %s, and overrides %s of %s; unset the "
+                   "variable to use that broker",
+                   search->application, used, named.addresses, url->place);
+    return true;
+}
+
+/* An application's variable may have been set for another program. */
+static void compare_application(const struct search *search, const char *used)
+{
+    struct lilyq_setting url = search->file_url;
+
+    if (search->choice.url != SOURCE_APPLICATION) {
+        return;
+    }
+    if (url.place) {
+        url.text = peek(search, NULL, &search->file_url);
+        (void)report_other_broker(search, used, &url);
+        return;
+    }
+    for (size_t i = 0; consumer_url_at(search->invocation, i, &url); ++i) {
+        if (url.place && report_other_broker(search, used, &url)) {
+            return;
+        }
+    }
+}
+
 /* Finds where the settings lead, says so, and asks for a missing password. */
 static enum exit_code settle(const struct search *search, struct target *out)
 {
@@ -1019,6 +1063,7 @@ static enum exit_code settle(const struct search *search, struct target *out)
                        "the '/' out for vhost '/'",
                        search->source);
     }
+    compare_application(search, target.addresses);
     consumer_compare_vhost(invocation, target.vhost);
     report_detail(invocation, "broker from %s: %s %s", search->source,
                   out->addresses, out->login);

@@ -67,6 +67,18 @@ static enum exit_code find_value(const struct invocation *invocation,
                              : code;
 }
 
+/* The URL of Lily's separate keys; `port` and `use_tls` may be NULL. */
+static const char *url_of(struct lq_arena *arena, const char *host,
+                          const char *port, const char *use_tls)
+{
+    if (*host != '[' && strchr(host, ':') != strrchr(host, ':')) {
+        host = lq_format(arena, "[%s]", host);
+    }
+    return lq_format(arena, "%s://%s%s%s",
+                     lq_str_equal_or_null(use_tls, "true") ? "amqps" : "amqp",
+                     host, port ? ":" : "", port ? port : "");
+}
+
 static enum exit_code compose_url(const struct invocation *invocation,
                                   const struct lilyq_setting *tls,
                                   const char **url, const char **source)
@@ -88,14 +100,7 @@ static enum exit_code compose_url(const struct invocation *invocation,
             "%s must be a host name or an address; or use " URL_OPTIONS,
             host.place ? host.place : "Lily's 'hostname'");
     }
-    if (*host.text != '[' &&
-        strchr(host.text, ':') != strrchr(host.text, ':')) {
-        host.text = lq_format(invocation->arena, "[%s]", host.text);
-    }
-    *url =
-        lq_format(invocation->arena, "%s://%s%s%s",
-                  lq_str_equal_or_null(tls->text, "true") ? "amqps" : "amqp",
-                  host.text, port.text ? ":" : "", port.text ? port.text : "");
+    *url = url_of(invocation->arena, host.text, port.text, tls->text);
     *source = host.place;
     return EXIT_DONE;
 }
@@ -145,6 +150,44 @@ enum exit_code consumer_url(const struct invocation *invocation,
     return EXIT_DONE;
 }
 
+/* A key of one file, with its value as text: NULL if that is not at hand. */
+static struct lilyq_setting peek(const struct invocation *invocation,
+                                 size_t index, const char *key)
+{
+    struct lilyq_setting setting;
+    const char *text = NULL;
+
+    (void)lilyq_consumer_setting(invocation->run, index, key, &setting);
+    if (!is_secret(&setting) && !secret_is_missing(&setting)) {
+        (void)secret_resolve(invocation, &setting, &text);
+    }
+    setting.text = text;
+    return setting;
+}
+
+bool consumer_url_at(const struct invocation *invocation, size_t index,
+                     struct lilyq_setting *out)
+{
+    if (!lilyq_consumer_setting(invocation->run, index, "hostname", out)) {
+        return false;
+    }
+    if (out->withheld) {
+        *out = (struct lilyq_setting){.kind = LILYQ_SETTING_ABSENT};
+        return true;
+    }
+    *out = peek(invocation, index, "connection_string");
+    if (out->place) {
+        return true;
+    }
+    *out = peek(invocation, index, "hostname");
+    if (out->text) {
+        out->text = url_of(invocation->arena, out->text,
+                           peek(invocation, index, "port").text,
+                           peek(invocation, index, "use_tls").text);
+    }
+    return true;
+}
+
 static enum exit_code fill(const struct invocation *invocation, const char *key,
                            const char *options, const char **out)
 {
@@ -153,6 +196,22 @@ static enum exit_code fill(const struct invocation *invocation, const char *key,
         *out ? EXIT_DONE : find_value(invocation, key, options, &setting);
 
     *out = setting.text;
+    return code;
+}
+
+/* As in Lily, the bundle adds to the system's authorities. */
+static enum exit_code add_authorities(const struct invocation *invocation,
+                                      struct lilyq_connection *connection)
+{
+    const enum exit_code code =
+        fill(invocation, "tls.additional_ca_bundle", "'--tls-ca-file'",
+             &connection->tls_ca_file);
+
+    if (code == EXIT_DONE && connection->tls_ca_file &&
+        lilyq_keep_system_authorities(invocation->run, &connection->read_url) !=
+            LILYQ_OK) {
+        return command_out_of_memory(invocation);
+    }
     return code;
 }
 
@@ -179,9 +238,8 @@ enum exit_code consumer_login(const struct invocation *invocation,
     } else if (code == EXIT_DONE && needs_password) {
         code = secret_resolve(invocation, &password, &connection->password);
     }
-    if (code == EXIT_DONE) {
-        code = fill(invocation, "tls.additional_ca_bundle", "'--tls-ca-file'",
-                    &connection->tls_ca_file);
+    if (code == EXIT_DONE && !connection->tls_ca_file) {
+        code = add_authorities(invocation, connection);
     }
     if (code == EXIT_DONE && !connection->tls_cert_file) {
         code = fill(invocation, "tls.client_private_key", "'--tls-key-file'",

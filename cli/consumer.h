@@ -17,6 +17,13 @@ enum exit_code consumer_url(const struct invocation *invocation,
                             const char **url, const char **source);
 
 /*
+ * The URL of one file, for comparing; false past the last file. It has no place
+ * if the file names no broker, and no text if only the application knows it.
+ */
+bool consumer_url_at(const struct invocation *invocation, size_t index,
+                     struct lilyq_setting *out);
+
+/*
  * Fills in the user, password and TLS files that a connection lacks. Only for
  * the URL of consumer_url(): they must not go to another broker.
  */

@@ -319,7 +319,12 @@ static const char *default_file(void)
 }
 
 /* What a file has, as bits. */
-enum { HAS_ENTRIES = 1, HAS_DEFINITIONS = 2, HAS_MANAGEMENT_URL = 4 };
+enum {
+    HAS_ENTRIES = 1,
+    HAS_DEFINITIONS = 2,
+    HAS_MANAGEMENT_URL = 4,
+    HAS_NO_QUEUE_LIST = 8
+};
 
 /* Parses a file apart from the run, and reports nothing. 0 if it is invalid. */
 static unsigned contents_of(const struct invocation *invocation,
@@ -347,6 +352,7 @@ static unsigned contents_of(const struct invocation *invocation,
         (void)lilyq_broker_setting(run, "management_url", &api);
         contents = (lilyq_name_at(run, LILYQ_NAME_QUEUE, 0) ? HAS_ENTRIES : 0) |
                    (name ? HAS_DEFINITIONS : 0) |
+                   (lilyq_has_queue_list(run) ? 0 : HAS_NO_QUEUE_LIST) |
                    (api.text ? HAS_MANAGEMENT_URL : 0);
     }
     lilyq_free(run);
@@ -357,6 +363,16 @@ static bool framework_has_entries(const struct invocation *invocation)
 {
     return contents_of(invocation, framework_file(), LILYQ_INPUT_TOML) &
            HAS_ENTRIES;
+}
+
+const char *input_lily_file(const struct invocation *invocation)
+{
+    if (!has_framework_file() ||
+        (contents_of(invocation, framework_file(), LILYQ_INPUT_TOML) &
+         HAS_NO_QUEUE_LIST)) {
+        return NULL;
+    }
+    return framework_file();
 }
 
 /*
@@ -467,7 +483,8 @@ static void name_skipped_files(const struct invocation *invocation,
                                struct loading *loading)
 {
     const bool skips_framework = !loading->has_framework_file &&
-                                 is_unnamed(invocation, framework_file());
+                                 is_unnamed(invocation, framework_file()) &&
+                                 input_lily_file(invocation);
     const bool skips_definitions = !definitions_file(invocation) &&
                                    is_unnamed(invocation, DEFINITIONS_FILE);
 
@@ -580,6 +597,62 @@ void input_tell_left_out(const struct invocation *invocation, const char *done)
     }
 }
 
+/* The path of the lilyq.ini in the directory of a file. */
+static const char *ini_beside(struct lq_arena *arena, const char *file)
+{
+    const char *const slash =
+        lq_named_descriptor(file) < 0 ? strrchr(file, '/') : NULL;
+
+    return lq_format(arena, "%.*s" DEFAULT_FILE,
+                     slash ? (int)(slash + 1 - file) : 0, file);
+}
+
+/* Whether one of the lines of `paths` leads to the same file as `path`. */
+static bool is_among(struct lq_arena *arena, const char *path,
+                     const char *paths)
+{
+    struct stat wanted;
+    struct stat other;
+
+    if (stat(path, &wanted) != 0) {
+        return false;
+    }
+    while (paths && *paths) {
+        if (stat(lq_next_part(&paths, "\n", arena), &other) == 0 &&
+            other.st_dev == wanted.st_dev && other.st_ino == wanted.st_ino) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Warns of each lilyq.ini that goes with loaded TOML, and was not loaded. */
+static void warn_unread_settings(const struct invocation *invocation)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const char *rest = info_text(invocation, LILYQ_INFO_LILY_FILES);
+    const char *known = info_text(invocation, LILYQ_INFO_ENTRY_FILES);
+
+    while (rest && *rest) {
+        const char *const file = lq_next_part(&rest, "\n", arena);
+        const char *ini = ini_beside(arena, file);
+
+        /* a run without operands reads this one with LILY_CONFIG_PATH */
+        if (!exists(ini) && is_among(arena, file, framework_file())) {
+            ini = DEFAULT_FILE;
+        }
+        if (lq_str_equal(file, STDIN_NAME) || lq_is_stream(file) ||
+            !is_unnamed(invocation, ini) || is_among(arena, ini, known)) {
+            continue;
+        }
+        report_warning(invocation,
+                       "%s is not read, so its settings do not apply to %s: "
+                       "name both files",
+                       lq_shown(arena, ini), lq_shown(arena, file));
+        known = lq_format(arena, "%s%s\n", known, ini);
+    }
+}
+
 /* Loads the files that are named, or the default one, even if some are wrong.
  */
 static struct loading load_all(struct invocation *invocation,
@@ -606,11 +679,7 @@ static struct loading load_all(struct invocation *invocation,
     }
     if (input_environment(invocation)) {
         const char *const file = given->operands[0];
-        const char *const slash =
-            lq_named_descriptor(file) < 0 ? strrchr(file, '/') : NULL;
-        const char *const beside =
-            lq_format(invocation->arena, "%.*s" DEFAULT_FILE,
-                      slash ? (int)(slash + 1 - file) : 0, file);
+        const char *const beside = ini_beside(invocation->arena, file);
         const char *const others =
             info_text(invocation, LILYQ_INFO_ENTRY_FILES);
 
@@ -787,6 +856,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
         return code;
     }
     loading = load_all(invocation, needs_entries);
+    warn_unread_settings(invocation);
     code = definitions_prepare(invocation);
     if (code == EXIT_DONE) {
         code = owner_prepare(invocation);

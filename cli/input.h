@@ -49,6 +49,12 @@ bool input_reads_stdin(const struct invocation *invocation);
 /* Whether a file is named, or the default file exists. */
 bool input_is_given(const struct invocation *invocation);
 
+/*
+ * The name of Lily's file, if entries in a lilyq.ini would take the place of
+ * its own; else NULL. A file that is invalid or unreadable may have entries.
+ */
+const char *input_lily_file(const struct invocation *invocation);
+
 /* Whether the files that were loaded have a queue entry. */
 bool input_has_entries(const struct invocation *invocation);
 

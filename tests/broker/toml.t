@@ -62,5 +62,19 @@ like "$status $err" '^2 .*lily.toml:2: .*--url' 'a secret URL is not replaced by
 LILYQ_PASSWORD=$user_password record diff --url "amqp://$user@$address/$vhost"
 exits 0 'and does not matter with --url'
 
+openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj '/CN=other CA' \
+    -keyout other.key -out other.pem 2>openssl.err
+secure="connection_string = 'amqps://$user:$user_password@localhost:$BROKER_TLS_PORT/$vhost'"
+consumer "$secure" "tls.additional_ca_bundle = '$BROKER_CERTS/ca.pem'"
+record diff
+exits 0 'additional_ca_bundle is trusted'
+consumer "$secure" "tls.additional_ca_bundle = 'other.pem'"
+SSL_CERT_FILE=$BROKER_CERTS/ca.pem record diff
+exits 0 "beside the system's authorities"
+record diff
+has "$err" "no authority in 'other.pem' or the system's" 'and no others'
+SSL_CERT_FILE=$BROKER_CERTS/ca.pem record diff --tls-ca-file other.pem
+has "$err" "no authority in 'other.pem':" '--tls-ca-file replaces both'
+
 no_password_shown
 done_testing

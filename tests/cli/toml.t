@@ -179,4 +179,114 @@ has "$err" "names vhost 'shop', but this run uses '/'" 'and a warning says so'
 run "$lilyq" plan -o definitions --vhost shop lily.json same.ini
 hasnt "$err" 'names vhost' 'unless both agree'
 
+# --- what Lily refuses -----------------------------------------------------------
+
+# warns NAME ERE LINE...: the LINEs before the entry give that warning, and no error.
+warns() {
+    printf '%s\n' "${@:3}" | cat - clean.toml >lily.toml
+    run "$lilyq" plan -o tree
+    like "$status $err" "^0 .*lily.toml:$2" "$1"
+    hasnt "$err" hunter 'without its value'
+}
+
+for header in broker broker.staging '"broker:staging"' defaults defaults.staging lilyq; do
+    warns "[$header] gets a warning" '1: warning: .*lilyq.ini beside' "[$header]" 'a = "hunter"'
+done
+warns 'so does a setting at the top' '1: warning: .*lilyq.ini beside' 'owner = "hunter"'
+warns 'or in the connection' '2: .*lilyq.ini beside' '[rabbitmq.consumer]' 'policies = true'
+warns 'an unknown key' "2: .*mean 'password'" '[rabbitmq.consumer]' 'pasword = "hunter"'
+warns 'another word for a key' "2: .*mean 'vhost'" '[queue_client]' 'virtual_host = "hunter"'
+warns 'a key of a cell' "2: .*mean 'port'" '[[queue_client.cells]]' 'prt = 1'
+warns 'a key of TLS' "2: .*mean 'client_private_key'" '[rabbitmq.consumer.tls]' 'client_privat_key = 1'
+warns 'a key in the wrong table' '2: .*belongs in .rabbitmq.consumer' '[rabbitmq]' 'vhost = "hunter"'
+warns 'a misspelt table' "1: .*mean 'rabbitmq'" '[RabitMQ.consumer]' 'vhost = "hunter"'
+warns 'an array of connections' '1: .*one table' '[[rabbitmq.consumer]]' 'vhost = "hunter"'
+warns 'a number out of range' '2: .*from 5 to 600' '[rabbitmq.consumer]' 'heartbeat_secs = 0'
+warns 'more than a URL' "2: .*parameters.*toml:3: .*'vhost' beside" '[rabbitmq.consumer]' \
+    'connection_string = "amqp://u:hunter@localhost?heartbeat=5"' 'vhost = "v"'
+entry=$(sed '1,4d; s/caf.u00e9/other/; s/"k"/"other"/' clean.toml)
+warns 'a key of the inbox' "15: .*mean 'max_transaction_attempts'" "$entry" \
+    '[rabbitmq.topology.queues.transactional_inbox]' 'mongodb.max_transaction_attempt = 1'
+warns renamed_from "3: .*'--rename old=other'" "${entry/exchange_name/renamed_from = \"old\"$'\n'exchange_name}"
+for header in rabbitmq.queues rabbitmq.consumer.queues rabitmq.topology.queues topology.queues; do
+    warns "an entry in [[$header]]" '1: warning: this entry is not read' \
+        "${entry//rabbitmq.topology.queues/$header}"
+    echo "${entry//rabbitmq.topology.queues/$header}" >lily.toml
+    run "$lilyq" plan lily.toml same.ini
+    exits 2 'a file with only such entries is refused, also beside others'
+done
+sed 's/rabbitmq.topology.//' clean.toml >lily.toml
+run "$lilyq" plan
+like "$status $err" '^0 .*toml:5: warning: Lily reads no entries' 'Lily has no [[queues]]'
+consumer "${login[@]}" 'pool_size = 32' 'tls.client_private_key = "/k"' '[logging]' 'owner = 1' \
+    '[custom]' {name,exchange_name,routing_key}' = "a"'
+run "$lilyq" plan
+hasnt "$err" Lily "Lily's keys and the application's tables get no warning"
+hasnt "$err" 'not read' 'and are not taken for entries'
+
+refuses 'a setting in an entry' '9s/.*/owner = "a"/; 13s/= .*/= 7/' '9: .*lilyq.ini beside'
+refuses 'renamed_from is not suggested' '9s/.*/rename_from = "a"/' '9: .*--rename OLD=NEW'
+refuses 'an INI header' '1s/server/broker:qa/' '1: invalid TOML.*lilyq.ini beside'
+refuses 'an INI value' '1s/server/broker/; 2s/.*/policies = yes/' '2: .*lilyq.ini beside'
+refuses 'an INI comment' '4s/^/; a/' "4: .*begins with '#'"
+
+# --- TOML without entries --------------------------------------------------------
+
+mkdir api worker
+consumer 'vhost = "shop"'
+cp lily.toml worker
+printf '[package]\nname = "a"\n[[bin]]\nname = "a"\n' | tee api/Cargo.toml >worker/Cargo.toml
+echo 'max_width = 80' >worker/rustfmt.toml
+printf '[queue_client]\nvhost = "out"\n' >api/lily.toml
+is "$(vhost worker)" shop "a crate's directory can be named"
+is "$(vhost api worker) $(vhost worker api)" 'shop shop' "a publisher's connection does not count"
+is "$(vhost api same.ini)" out 'unless there is no other'
+run "$lilyq" diff --against worker worker/lily.toml
+exits 0 '--against takes such a directory'
+run "$lilyq" diff --against api worker
+exits 2 'but none without entries'
+run "$lilyq" plan api broker.ini
+like "$status $err" "^2 api/Cargo.toml: 'queues' is required" 'nor does a run'
+
+# --- lilyq.ini beside lily.toml --------------------------------------------------
+
+for full in '' --full; do
+    "$lilyq" init -q --owner shop $full >lilyq.ini
+    is "$(grep '^[^#;]' lilyq.ini)" $'[broker]\nowner = shop' "init $full prints only [broker]"
+    is "$(grep -cE '^;(policies|manage_external) = yes' lilyq.ini)" 2 'and offers two keys'
+done
+is "$("$lilyq" completion --list queues)" café "Lily's entries still count"
+echo '[[rabbitmq' >broken.toml
+hasnt "$(LILY_CONFIG_PATH=broken.toml "$lilyq" init -q)" '[queue:' 'an invalid file may have entries'
+has "$(LILY_CONFIG_PATH=api/lily.toml "$lilyq" init)" '[queue:' "a publisher's has none"
+
+# unread ARGUMENT...: the files of which plan says that they are not read.
+unread() {
+    "$lilyq" plan "$@" 2>&1 | sed -n 's/.*warning: \(.*\) is not read.*/\1/p'
+}
+
+cp lilyq.ini worker
+is "$(unread lily.toml)" lilyq.ini 'a lilyq.ini that is not read is named'
+is "$(unread worker/lily.toml)" worker/lilyq.ini 'also in another directory'
+is "$(LILY_CONFIG_PATH=worker/lily.toml unread)" worker/lilyq.ini 'and with LILY_CONFIG_PATH'
+is "$(unread; unread worker; unread lily.toml api/../lilyq.ini; unread - <lily.toml)" '' \
+    'but not if it is read, or for standard input'
+rm lilyq.ini
+
+# --- variables of other programs -------------------------------------------------
+
+consumer "${login[@]}"
+for name in RABBITMQ_URL AMQP_URL; do
+    chooses "$name chooses broker localhost:5, and overrides localhost:4 of lily.toml:2" \
+        "$name is named if it leads elsewhere" "$name=amqp://localhost:5"
+done
+for variable in AMQP_URL=amqp://127.0.0.1:4 LILYQ_URL=amqp://localhost:5; do
+    run env "$variable" "$lilyq" apply --policies
+    hasnt "$err" 'chooses broker' "$variable is not"
+done
+consumer "connection_string = '\${secret:mq}'"
+chooses 'and overrides lily.toml:2' 'a secret may be another broker' AMQP_URL=amqp://localhost:5/v
+printf '[broker]\nurl = amqp://localhost:6\n' >lilyq.ini
+chooses 'overrides localhost:6 of lilyq.ini:2' '[broker] comes first' AMQP_URL=amqp://localhost:5/v
+
 done_testing

@@ -54,6 +54,28 @@ exits 0 'and so does SSL_CERT_DIR'
 SSL_CERT_FILE=certs/ca.pem refuses "the peer's certificate is signed by no authority in 'other.pem'" \
     'a file that is named replaces that too' -c other.pem
 
+# with_bundle FILE ARGUMENT...: reads the API, with FILE as the bundle of lily.toml.
+with_bundle() {
+    printf '%s\n' 'rabbitmq.topology.queues = []' '[rabbitmq.consumer]' "hostname = '127.0.0.1'" \
+        "port = $closed_port" "tls.additional_ca_bundle = '$1'" >lily.toml
+    run "$lilyq" diff --management-url "$url" "${@:2}"
+}
+
+if [[ ${TOML-} != no ]]; then
+    reserve_port
+    with_bundle certs/ca.pem
+    exits 0 "Lily's additional_ca_bundle is trusted"
+    SSL_CERT_FILE=certs/ca.pem with_bundle other.pem
+    exits 0 "beside the system's file"
+    SSL_CERT_DIR=hashed with_bundle other.pem
+    exits 0 'and its directory'
+    with_bundle other.pem
+    has "$err" "no authority in 'other.pem' or the system's" 'and no others'
+    SSL_CERT_FILE=certs/ca.pem with_bundle other.pem --tls-ca-file other.pem
+    has "$err" "no authority in 'other.pem':" '--tls-ca-file replaces both'
+    rm lily.toml
+fi
+
 secure elsewhere
 refuses "the peer's certificate is not for 'localhost'" \
     'a certificate of another host' "${ca[@]}"
