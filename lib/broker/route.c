@@ -25,7 +25,7 @@ struct endpoint {
     enum lilyq_broker_check check;    /* of the same */
     bool check_writes;
     bool tls_ca_adds; /* as in struct lq_connection */
-    bool is_default; /* no URL was given */
+    bool is_default;  /* no URL was given */
 };
 
 static const struct endpoint *endpoint_of(const struct lilyq_url *url)

@@ -28,7 +28,7 @@ struct toml_reader {
     const char *file;
     struct lq_lines start; /* the text, before its first line */
     struct lq_buffer json;
-    struct lq_map lines; /* unsigned, by printable path */
+    struct lq_map lines;   /* unsigned, by printable path */
     struct lq_array paths; /* const char *, the keys of `lines` */
 };
 
