@@ -544,6 +544,7 @@ def keeps_its_copy_beside_a_consumer_that_binds(test):
     result = migrate_with(test, definitions(queue("jobs", max_length=99)),
                           (BIND, "jobs", transfer_exchange("jobs")), return_early, status=0)
     assert "cannot be counted" in result.stderr and "dlq restore" in result.stderr, result
+    assert "only if messages turn out to be missing" in result.stderr, result
     assert "up to 5 messages may be duplicated" in result.stderr, result
 
 

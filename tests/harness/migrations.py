@@ -117,8 +117,8 @@ def interrupt(test, document, number, request, *arguments):
     """Run migrate until it sends a request, given as its method, queue and more."""
     start = request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:])
     with relay.Relay(broker.setting("PORT"), Signal, test, [start, number]) as proxy:
-        run(test, document, "migrate", *arguments, port=proxy.port,
-            status=-number if number == signal.SIGKILL else 5)
+        return run(test, document, "migrate", *arguments, port=proxy.port,
+                   status=-number if number == signal.SIGKILL else 5)
 
 
 class Before(relay.Link):

@@ -11,6 +11,8 @@ from harness import broker
 from harness.fixture import Relay, entry, run_cases
 from harness.migrations import TEMPORARY, transfer_exchange
 
+import halfway
+
 SLOW_RETRY = {"retry_attempts": 1, "retry_backoff_millis": 300000,
               "max_retry_backoff_millis": 300000}
 
@@ -472,4 +474,4 @@ if broker.version() >= (4, 3):
 
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(CASES))
+    raise SystemExit(run_cases(halfway.CASES + CASES))

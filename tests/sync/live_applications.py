@@ -1,6 +1,6 @@
 """Applications that declare their queues, hold messages or publish by name.
 
-Runs these cases beside those of live_cases.py and live_switches.py, and prints TAP.
+Runs these cases beside those of live_cases.py, live_entries.py and live_switches.py, and prints TAP.
 """
 
 import contextlib
@@ -19,6 +19,7 @@ from harness.messages import Ledger
 from harness.migrations import DECLARE, DELETE, UNBIND, binding, definitions, queue, run, type_of
 
 import live_cases
+import live_entries
 import live_switches
 from live_cases import (HASTY, LIVE, PATIENT, PORT, ROUTE, Watch, Worker, await_a_consumer,
                         await_handling, in_background, is_quorum, listed, traffic, typed,
@@ -678,4 +679,4 @@ if broker.version() >= (3, 13):
     CASES += [(switches_the_default_type, "kept"), (switches_the_default_type, "taken back")]
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(live_switches.CASES + live_cases.CASES + CASES))
+    raise SystemExit(run_cases(live_entries.CASES + live_switches.CASES + live_cases.CASES + CASES))
