@@ -1,6 +1,6 @@
 """Applications that declare their queues, hold messages or publish by name.
 
-Runs these cases beside those of live_cases.py, live_entries.py and live_switches.py, and prints TAP.
+Runs these cases and those of live_cases.py, live_entries.py and live_switches.py, and prints TAP.
 """
 
 import contextlib

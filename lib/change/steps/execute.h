@@ -38,7 +38,7 @@ struct lq_execution {
                                     struct lq_session *session);
     struct lq_flows *flows;
     uint64_t wait_millis; /* for a queue to empty itself; 0: the default */
-    bool closes_busy; /* consumers that do not get idle are closed anyway */
+    bool closes_busy;     /* consumers that do not get idle are closed anyway */
     bool publishers_stopped; /* those that send by name, says the user */
     struct lq_hold hold;     /* of publishers; the caller sets its `command` */
     bool logs_transitions;   /* of the switches of --live, as notices */

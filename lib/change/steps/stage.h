@@ -45,8 +45,8 @@ struct lq_queue_run {
     bool has_exchange;   /* its transfer exchange was declared */
     uint64_t duplicates; /* that this run may have put in it */
     uint64_t earlier_duplicates; /* that an earlier run may have left in it */
-    uint64_t excess;     /* messages moved in after it was full */
-    uint64_t by_name;    /* moved out; published to the default exchange */
+    uint64_t excess;             /* messages moved in after it was full */
+    uint64_t by_name; /* moved out; published to the default exchange */
     /* Of its last message by name; NULL if that was no dead letter. */
     const char *dead_letter_source;
     struct lq_move *paused; /* the move from it that lq_move_for() has paused */
