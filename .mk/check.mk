@@ -49,8 +49,8 @@ SAN_MAKE = $(MAKE) BUILD=$(SAN) CC=clang SANITIZE='$(SAN_FLAGS)' CFLAGS='-O0 -g1
 	LDFLAGS='-no-pie -fuse-ld=lld' $(SAN)/lilyq
 
 .PHONY: check check-brokers check-ci check-conservation check-faults check-frameworks \
-	check-full check-hazards check-hooks check-san check-slow check-valgrind packages-for-ci \
-	plain-build san-build units
+	check-full check-hazards check-hooks check-lily check-san check-slow check-valgrind \
+	packages-for-ci plain-build san-build units
 
 units: $(UNIT_BINARIES) $(DRIVERS) $(UNGUARDED) ## build the unit tests, and the programs that test scripts run
 
@@ -145,6 +145,13 @@ check-frameworks: ## test with real AMQP clients, frameworks and MCP clients
 		@modelcontextprotocol/sdk@1.32.3 @modelcontextprotocol/client@2.6.0
 	$(MAKE) -j$(JOBS) $(BUILD)/lilyq
 	@$(call run_tier,frameworks) -j 1 -t 3600
+
+check-lily: ## test with a real Lily consumer and publisher, which cargo builds
+	@tests/lib/localhost
+	.mk/packages $(LILY_PACKAGES)
+	tests/lily/build $(BUILD)
+	$(MAKE) -j$(JOBS) $(BUILD)/lilyq
+	@$(call run_tier,lily) -j 2 -s 1
 
 check-hooks: $(BUILD)/pre-commit/bin/pre-commit ## run the hooks with pre-commit from conda-forge
 	.mk/packages $(HOOK_PACKAGES)

@@ -37,6 +37,7 @@ FRAMEWORK_PACKAGES = $(DEMO_PACKAGES) jq python3-celery python3-aio-pika \
 ARM_PACKAGES := $(TEST_PACKAGES) g++-aarch64-linux-gnu qemu-user
 # Unpacked for arm64 in the build directory, and not installed.
 ARM_LIBRARIES := $(filter %-dev,$(BUILD_PACKAGES)) libcmocka-dev
+LILY_PACKAGES := $(DEMO_PACKAGES) ca-certificates jq procps
 HOOK_PACKAGES := $(BUILD_PACKAGES) git python3
 COVERAGE_PACKAGES := $(TEST_PACKAGES) gcovr
 VALGRIND_PACKAGES := $(TEST_PACKAGES) valgrind

@@ -1,0 +1,10 @@
+#!/bin/bash
+#
+# Lily and lilyq read a file alike. Arguments, or SEEDS, choose seeds such as 1-5000.
+
+# shellcheck source=tests/lib/tap.sh
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+# shellcheck source=tests/lily/lib.sh
+. "$root/tests/lily/lib.sh"
+
+python_test lily/files.py "$@"
