@@ -92,10 +92,11 @@ exits 3 "'yes' makes the difference drift"
 # Lily's earlier file cannot have had the settings.
 settings "$key" 'owner = shop' "${policies[@]}" 'dlq_retention = 14d' 'retire = news' 'owns_vhost = yes'
 run "$lilyq" diff --against external/lily.toml
-like "$status $err" '^3 lilyq: a change: 1 changed, compared' 'only the edit differs from the earlier lily.toml'
+like "$status $err" '^3 .*lilyq: a change: 1 changed, compared' 'only the edit differs from the earlier lily.toml'
 cp external/lily.toml .
 run "$lilyq" diff --against - <external/lily.toml
-like "$status $err" '^0 lilyq: no change: ' 'an identical lily.toml plans the same'
+like "$status $err" '^0 .*lilyq: no change: ' 'an identical lily.toml plans the same'
+has "$err" 'the settings of lilyq.ini count for' 'the run says that it has not compared the settings'
 run "$lilyq" diff --against external
 like "$status $out" '^3 .*topology_ownership' 'an earlier directory has its own settings'
 
@@ -134,7 +135,7 @@ run "$lilyq" export --to-quorum lily.toml
 has "$err" "$quorum" 'export advises TOML'
 KEY='mail.*' entry mail >lily.toml
 run "$lilyq" plan
-like "$err" "LQ044 REASON' above the line\$" 'a name in TOML keeps its quotes'
+has "$err" $'LQ044 REASON\' above the line\n' 'a name in TOML keeps its quotes'
 entry amq.mail >lily.toml
 has "$(advice LQ017)" "$ownership, dead_letter_exchange and dead_letter_routing_key" \
     'advice names all keys that Lily requires of an external entry'

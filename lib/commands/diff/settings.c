@@ -119,6 +119,12 @@ static void compare_deployments(const struct lq_earlier *earlier,
     const struct lq_removals *const removals =
         lq_config_removals(old, wanted->definitions.from_vhost, &unheard);
 
+    if (earlier->settings_file) {
+        lq_warning(earlier->diags, NULL,
+                   "the settings of %s count for %s too; to compare them, give "
+                   "'--against' a directory with both earlier files",
+                   earlier->settings_file, earlier->name);
+    }
     add_removals(wanted->removals, removals, LQ_RETIRE, drift, arena);
     add_removals(removals, wanted->removals, LQ_FORGET, drift, arena);
     if (!lq_str_equal_or_null(lq_config_owner(old),

@@ -59,23 +59,26 @@ static enum lq_status add_definitions(struct lq_earlier *earlier,
 /*
  * TOML and JSON cannot have [broker]. If the present input keeps its sections
  * in a file without entries, they hold for such an earlier document too.
+ * Returns the name of that file; NULL if nothing was taken.
  */
-static void take_present_settings(struct lq_config *earlier,
-                                  const struct lq_config *present,
-                                  struct lq_arena *arena)
+static const char *take_present_settings(struct lq_config *earlier,
+                                         const struct lq_config *present,
+                                         struct lq_arena *arena)
 {
     const struct lq_entry *const entries = present->entries.items;
     const char *const file = lq_config_settings_file(present, arena);
 
-    if (!earlier->has_queue_list && earlier->definitions.count == 0) {
-        return;
+    if ((!earlier->has_queue_list && earlier->definitions.count == 0) ||
+        (!present->broker.place.file && !present->broker.next)) {
+        return NULL;
     }
     for (size_t i = 0; i < present->entries.count; ++i) {
         if (lq_str_equal_or_null(entries[i].place.file, file)) {
-            return;
+            return NULL;
         }
     }
     earlier->broker = present->broker;
+    return file;
 }
 
 static enum lq_status plan_entries(struct lq_earlier *earlier,
@@ -94,7 +97,8 @@ static enum lq_status plan_entries(struct lq_earlier *earlier,
             : lq_load_file(&config, document->name, document->input, &own);
     /* a directory, which has no text, would have its own lilyq.ini */
     if (document->text) {
-        take_present_settings(&config, earlier->wanted->config, own.arena);
+        earlier->settings_file =
+            take_present_settings(&config, earlier->wanted->config, own.arena);
     }
     lq_set_deployment(&config, &config.entries, own.arena);
     status = lq_worse(status, lq_config_require_entries(&config, &own));
