@@ -95,11 +95,24 @@ def each_command_names_the_missing_key(shop):
     reader.write("lilyq.ini", settings)
     reader.prepare("lilyq apply && lilyq diff")
     reader.write("lilyq.ini", without_key)
+    advises("lilyq diff", 0)  # only the owner's list shows that lilyq has deployed the entry
     reader.edit("lily.toml", "main_max_messages = 100000", "main_max_messages = 50000")
     for command in "apply", "migrate --live", "sync --yes", "diff":
         advises(f"lilyq {command}", 0)
     assert reader.queues()[QUEUE]["x-max-length"] == 100000
 
 
+def a_forgotten_key_gets_no_advice_to_delete(shop):
+    reader = lily_team(shop)
+    managed = ENTRY.replace("orders", "mail").replace('"external"', '"framework_managed"')
+    reader.write("lily.toml", ENTRY + managed)
+    reader.prepare("lilyq apply")
+    reader.edit("lilyq.ini", "manage_external = yes", "")
+    status, screen = reader.at_terminal("lilyq sync --yes")
+    said = " ".join(screen.split())
+    assert status == 4 and "whose entry is external; set 'manage_external = yes'" in said, screen
+    assert "delete the queue" not in said, screen
+
+
 CASES = [the_hooks_for_entries, a_lily_service_from_the_gate_to_a_rename,
-         each_command_names_the_missing_key]
+         each_command_names_the_missing_key, a_forgotten_key_gets_no_advice_to_delete]

@@ -2,6 +2,7 @@
 
 #include "compare/findings/answer.h"
 #include "core/base/text.h"
+#include "core/state/owners.h"
 
 /* Whether an entry is external, and the files do not say who deploys it. */
 static bool is_undecided(const struct lq_logical *logical)
@@ -35,7 +36,7 @@ static const char *describe(const struct lq_finding *finding,
                      lq_finding_difference(finding, arena));
 }
 
-void lq_warn_external(const struct lq_diff *found, struct lq_diags *diags)
+bool lq_warn_external(const struct lq_diff *found, struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
     const struct lq_finding *first = NULL;
@@ -53,7 +54,7 @@ void lq_warn_external(const struct lq_diff *found, struct lq_diags *diags)
         }
     }
     if (!first) {
-        return;
+        return false;
     }
     const struct lq_entry *const entry = first->logical->entry;
 
@@ -63,6 +64,27 @@ void lq_warn_external(const struct lq_diff *found, struct lq_diags *diags)
                describe(first, arena), seen.count > 1 ? "entries" : "entry",
                lq_few_text(&names, arena), lq_broker_section(entry, arena),
                lq_it_or_them(seen.count));
+    return true;
+}
+
+/* Warns if the owner still lists an entry that is now external. */
+static void warn_if_listed(const struct lq_topology *plan,
+                           const struct lq_live *live, struct lq_diags *diags)
+{
+    for (size_t i = 0; plan->owner && i < plan->logical_count; ++i) {
+        const struct lq_entry *const entry = plan->logicals[i].entry;
+
+        if (is_undecided(&plan->logicals[i]) &&
+            lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, entry->name)) {
+            lq_warning(diags, &entry->place,
+                       "owner '%s' has deployed the entry '%s', which is now "
+                       "external: to go on deploying it, set "
+                       "'manage_external = yes' in %s",
+                       plan->owner, entry->name,
+                       lq_broker_section(entry, diags->arena));
+            return;
+        }
+    }
 }
 
 void lq_warn_external_drift(const struct lq_topology *plan,
@@ -83,7 +105,8 @@ void lq_warn_external_drift(const struct lq_topology *plan,
     compared.queues = queues.items;
     compared.queue_count = queues.count;
     if (queues.count > 0 &&
-        lq_diff(&compared, live, diags->arena, &found) == LQ_OK) {
-        lq_warn_external(&found, diags);
+        lq_diff(&compared, live, diags->arena, &found) == LQ_OK &&
+        !lq_warn_external(&found, diags)) {
+        warn_if_listed(plan, live, diags);
     }
 }

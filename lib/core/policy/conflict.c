@@ -111,6 +111,8 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met)
     struct lq_arena *const arena = judge->diags->arena;
     const struct lq_policy *const own = &judge->own->list[met->own];
     const char *const queues = lq_meeting_objects(met, arena);
+    const struct lq_binding *const planned =
+        lq_own_binding_to(&judge->names, met->queue);
 
     if (met->kind == LQ_POLICY_RIVAL || met->kind == LQ_POLICY_MAYBE) {
         add_conflict(
@@ -126,6 +128,16 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met)
                           ? LQ_FINISH_MIGRATION
                           : "use a higher '--priority', or exclude those "
                             "queues from the other policy's pattern"));
+    } else if (met->kind == LQ_POLICY_STRANGER && planned && planned->logical &&
+               planned->ownership == LQ_EXTERNAL) {
+        add_conflict(
+            judge, met->own,
+            lq_format(arena,
+                      "also in force for %s, whose entry is external; set "
+                      "'manage_external = yes' in %s if lilyq is to deploy "
+                      "that entry, or else use '--policy-name'",
+                      queues,
+                      lq_broker_section(planned->logical->entry, arena)));
     } else if (met->kind == LQ_POLICY_STRANGER) {
         /* a sync with policies would meet this same conflict */
         add_conflict(
