@@ -207,7 +207,7 @@ warns 'more than a URL' "2: .*parameters.*toml:3: .*'vhost' beside" '[rabbitmq.c
 entry=$(sed '1,4d; s/caf.u00e9/other/; s/"k"/"other"/' clean.toml)
 warns 'a key of the inbox' "15: .*mean 'max_transaction_attempts'" "$entry" \
     '[rabbitmq.topology.queues.transactional_inbox]' 'mongodb.max_transaction_attempt = 1'
-warns renamed_from "3: .*'--rename old=other'" "${entry/exchange_name/renamed_from = \"old\"$'\n'exchange_name}"
+warns renamed_from "3: .*--rename old=other" "${entry/exchange_name/renamed_from = \"old\"$'\n'exchange_name}"
 for header in rabbitmq.queues rabbitmq.consumer.queues rabitmq.topology.queues topology.queues; do
     warns "an entry in [[$header]]" '1: warning: this entry is not read' \
         "${entry//rabbitmq.topology.queues/$header}"
@@ -237,6 +237,7 @@ consumer 'vhost = "shop"'
 cp lily.toml worker
 printf '[package]\nname = "a"\n[[bin]]\nname = "a"\n' | tee api/Cargo.toml >worker/Cargo.toml
 echo 'max_width = 80' >worker/rustfmt.toml
+: >worker/clippy.toml
 printf '[queue_client]\nvhost = "out"\n' >api/lily.toml
 is "$(vhost worker)" shop "a crate's directory can be named"
 is "$(vhost api worker) $(vhost worker api)" 'shop shop' "a publisher's connection does not count"
@@ -247,6 +248,11 @@ run "$lilyq" diff --against api worker
 exits 2 'but none without entries'
 run "$lilyq" plan api broker.ini
 like "$status $err" "^2 api/Cargo.toml: 'queues' is required" 'nor does a run'
+mkdir emptied && : >emptied/lily.toml
+run "$lilyq" plan emptied worker
+like "$status $err" "^2 emptied/lily.toml: 'queues' is required" 'an empty lily.toml removes no entries'
+run "$lilyq" plan -i toml - worker/lily.toml
+exits 2 'nor does an empty pipe'
 
 # --- lilyq.ini beside lily.toml --------------------------------------------------
 

@@ -1,6 +1,5 @@
 #include "plan/entries/deployment.h"
 
-#include "core/base/ascii.h"
 #include "core/base/text.h"
 #include "core/base/yes.h"
 
@@ -50,23 +49,9 @@ bool lq_owners_differ_on_external(const struct lq_config *config)
 const char *lq_config_lily_file(const struct lq_config *config,
                                 struct lq_arena *arena)
 {
-    const struct lq_entry *const entries = config->entries.items;
-    const char *names = lq_buffer_text(&config->entry_files);
+    const char *names = lq_buffer_text(&config->lily_files);
 
-    for (size_t i = 0; i < config->entries.count; ++i) {
-        if (entries[i].in_lily_file) {
-            return entries[i].place.file;
-        }
-    }
-    /* the last entry may just have been removed */
-    while (config->entries.count == 0 && names && *names) {
-        const char *const name = lq_next_part(&names, "\n", arena);
-
-        if (lq_ascii_has_suffix(name, ".toml")) {
-            return lq_shown(arena, name);
-        }
-    }
-    return NULL;
+    return *names ? lq_shown(arena, lq_next_part(&names, "\n", arena)) : NULL;
 }
 
 const char *lq_config_settings_file(const struct lq_config *config,

@@ -1,6 +1,7 @@
 #include "plan/entries/lily_keys.h"
 
 #include "core/base/ascii.h"
+#include "core/base/shell.h"
 #include "core/base/text.h"
 #include "plan/entries/lily.h"
 #include "plan/entries/spelling.h"
@@ -277,13 +278,15 @@ static void check_entry(struct key_check *check, size_t index,
     json_t *const inbox = json_object_get(entry, "transactional_inbox");
 
     if (name && former) {
+        const char *const names =
+            lq_shell_quoted(arena, lq_format(arena, "%s=%s", former, name));
+
         warn(check, lq_format(arena, ENTRIES_PATH "[%zu].renamed_from", index),
              lq_format(arena,
                        "[queue:%s] Lily does not start with 'renamed_from' in "
                        "its file: remove the key, and give sync or migrate "
-                       "'--rename %s=%s'",
-                       lq_shown(arena, name), lq_shown(arena, former),
-                       lq_shown(arena, name)));
+                       "--rename %s",
+                       lq_shown(arena, name), lq_shown(arena, names)));
     }
     if (json_is_object(inbox)) {
         check_table(

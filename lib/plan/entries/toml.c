@@ -5,6 +5,7 @@
  */
 #include "plan/entries/load.h"
 
+#include "core/base/ascii.h"
 #include "core/base/buffer.h"
 #include "core/base/map.h"
 #include "core/base/text.h"
@@ -208,6 +209,19 @@ static bool load_entries(const struct toml_reader *reader)
     return has_list;
 }
 
+/*
+ * Whether Lily's file, or a stream that stands for it, has no key at all, as
+ * after a failed template. Another tool's TOML file may well be empty.
+ */
+static bool is_emptied(const struct toml_reader *reader)
+{
+    const char *const slash = strrchr(reader->file, '/');
+    const char *const name = slash ? slash + 1 : reader->file;
+
+    return reader->paths.count == 0 &&
+           (strstr(name, "lily") || !lq_ascii_has_suffix(name, ".toml"));
+}
+
 static void load_values(const struct toml_reader *reader)
 {
     struct lq_config *const config = reader->config;
@@ -224,7 +238,8 @@ static void load_values(const struct toml_reader *reader)
     const bool hides_entries = lq_lily_check_keys(&document, diags);
 
     /* if the run went on without this file, sync would delete its queues */
-    if (hides_entries && !has_list && diags->error_count == errors) {
+    if ((hides_entries || is_emptied(reader)) && !has_list &&
+        diags->error_count == errors) {
         lq_report_no_queues(reader->file, diags);
     }
     /* Lily's variables say nothing about a file such as Cargo.toml */
