@@ -49,6 +49,15 @@ static bool plans_delay(const struct lq_logical *logical, uint64_t delay)
     return false;
 }
 
+/* Whether doubling `first` again and again gives `delay`. */
+static bool is_doubled(uint64_t first, uint64_t delay)
+{
+    while (delay > first && delay % 2 == 0) {
+        delay /= 2;
+    }
+    return delay == first;
+}
+
 struct lq_reconnect_backoff
 lq_reconnect_backoff_of(const struct lq_queue *queue,
                         const struct lq_live *live)
@@ -69,8 +78,13 @@ lq_reconnect_backoff_of(const struct lq_queue *queue,
      */
     for (size_t i = 0; i < list.count; ++i) {
         const bool is_unplanned = !plans_delay(queue->logical, delays[i]);
-        const bool may_be_first = i == 0 || delays[i] > 2 * delays[i - 1] ||
-                                  (is_unplanned && !has_unplanned);
+        /* a release with more retries has doubled, capped or varied a delay */
+        const bool may_follow = is_doubled(delays[0], delays[i]) ||
+                                i + 1 == list.count ||
+                                entry->retry_jitter_ratio > 0;
+        const bool may_be_first =
+            i == 0 || delays[i] > 2 * delays[i - 1] ||
+            (is_unplanned && !has_unplanned && !may_follow);
 
         if (may_be_first && delays[i] <= MAX_FIRST_MILLIS) {
             backoff.first_millis = lq_max(backoff.first_millis, delays[i]);

@@ -19,8 +19,10 @@ static void finds_the_backoff_of_a_former_release(void **state)
         {1, {60, 40}, 40},
         {20, {40}, 40},             /* the former bucket is planned too */
         {10, {10, 20, 35, 60}, 35}, /* apply has added the new buckets */
-        {1, {3, 6, 50}, 50}, /* an even earlier release has left buckets */
-        {1, {1, 2, 900}, 1}, /* no backoff is that long */
+        {1, {3, 6, 50}, 50},     /* an even earlier release has left buckets */
+        {1, {1, 2, 900}, 1},     /* no backoff is that long */
+        {8, {8, 16, 32, 60}, 8}, /* the former release had more retries */
+        {20, {20, 40, 60}, 20},
     };
     struct fixture *const fixture = *state;
 
