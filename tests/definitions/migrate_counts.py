@@ -209,6 +209,7 @@ def puts_a_capped_queue_back_in_service(test, moment, kind):
     result = run(test, document(kind), "migrate")
     test.assert_in_service()
     assert "has dropped the oldest 10 of 30" in result.stderr, result
+    assert "the missing messages, get them back" in result.stderr, result
     assert test.take() == list(range(10, 30))
 
 

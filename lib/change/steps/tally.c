@@ -197,6 +197,12 @@ static enum lq_status judge(const struct tally *tally, uint64_t missing)
                    "%s expired in queue '%s' during the run", share,
                    tally->queue);
     } else if (missing - expired <= most_displaced(tally)) {
+        struct lq_queue_copy *const copy = lq_map_get(
+            &session->copy->by_name, tally->item->planned[LQ_ORIGINAL]->name);
+
+        if (copy) {
+            copy->has_loss = true;
+        }
         lq_warning(session->diags, NULL,
                    "queue '%s' is full with what arrived during the migration, "
                    "and has dropped the oldest %s%s",
