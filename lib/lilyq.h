@@ -183,7 +183,8 @@ enum lilyq_option {
     /* 0 or 1: lilyq_migrate() and lilyq_sync() replace queues that have
      * consumers, and close the connections of those consumers once */
     LILYQ_OPTION_LIVE,
-    /* milliseconds for a consumer to attach to such a new queue; 0: 30 000 */
+    /* milliseconds for a consumer to attach to such a new queue; 0: 30 000
+     * plus the retry backoff of the queue's entry */
     LILYQ_OPTION_ATTACH_MILLIS,
     /* 0 or 1: lilyq_export() converts classic queues and their policies for
      * quorum queues; without a connection, those of the planned definitions */
@@ -211,7 +212,8 @@ enum lilyq_option {
     LILYQ_OPTION_CLOSE_BUSY,
     /* text, to set before loading: the environment whose [defaults:NAME] counts
      * before [defaults], in earlier files too. For its [broker:NAME], call
-     * lilyq_set_environment() after loading */
+     * lilyq_set_environment() after loading; only that section's
+     * 'manage_external' counts by this option */
     LILYQ_OPTION_ENVIRONMENT,
     /* 0 or 1: the caller shows the text of any steps before they are taken, so
      * the warnings that this text has are no problems too */

@@ -3,6 +3,7 @@
 #include "broker/route.h"
 #include "core/base/text.h"
 #include "plan/entries/consumer.h"
+#include "plan/entries/deployment.h"
 #include "plan/entries/value.h"
 
 #include <errno.h>
@@ -268,6 +269,14 @@ enum lilyq_status lilyq_set_environment(struct lilyq *run, const char *name,
         run->environment = NULL;
         status = lq_error(&run->diags, NULL,
                           "the input has [defaults:NAME]: set "
+                          "LILYQ_OPTION_ENVIRONMENT to '%s' before loading",
+                          name);
+    } else if (section_of(run, &lq_keys[LQ_BROKER_KEY_manage_external]) !=
+               lq_config_section(&run->config, LQ_BROKER_KEY_manage_external)) {
+        /* or its broker could get entries that others deploy there */
+        run->environment = NULL;
+        status = lq_error(&run->diags, NULL,
+                          "'manage_external' depends on the environment: set "
                           "LILYQ_OPTION_ENVIRONMENT to '%s' before loading",
                           name);
     }

@@ -169,6 +169,18 @@ static void refuses_an_environment_whose_defaults_were_not_loaded(void **state)
     lilyq_free(run);
 }
 
+static void refuses_a_late_environment_with_manage_external(void **state)
+{
+    struct lilyq *const run = load("[broker]\nmanage_external = yes\n"
+                                   "[broker:a]\nmanage_external = no\n"
+                                   "[broker:b]\n");
+
+    (void)state;
+    assert_int_equal(lilyq_set_environment(run, "b", NULL), LILYQ_OK);
+    assert_int_equal(lilyq_set_environment(run, "a", NULL), LILYQ_INVALID);
+    lilyq_free(run);
+}
+
 static void lists_the_environments_there_are(void **state)
 {
     static const struct {
@@ -377,6 +389,7 @@ int main(void)
         cmocka_unit_test(knows_the_keys_of_the_broker_only),
         cmocka_unit_test(lets_an_environment_count_first),
         cmocka_unit_test(refuses_an_environment_whose_defaults_were_not_loaded),
+        cmocka_unit_test(refuses_a_late_environment_with_manage_external),
         cmocka_unit_test(lists_the_environments_there_are),
         cmocka_unit_test(tells_what_urls_say),
         cmocka_unit_test(tells_what_a_management_url_says),
