@@ -179,7 +179,7 @@ const struct command cmd_sync = {
         "asks once. It then makes these changes, and compares again: exit 0 "
         "means in sync. A "
         "replaced queue keeps its messages; stop its consumers first, or use "
-        "--live. If any "
+        "--live if they do not declare the former arguments. If any "
         "part would be refused, nothing is written.\n"
         "\n"
         "If the file or --owner names an owner, the broker remembers what was "
