@@ -34,8 +34,8 @@ const struct option_row option_rename = {
 const struct option_row option_live = {
     .name = "live",
     .sets = LILYQ_OPTION_LIVE,
-    .help = "replace an application's queues together while it runs; its "
-            "consumers must reconnect without declaring the former arguments"};
+    .help = "replace queues while consumers run, if these reconnect and "
+            "declare no former arguments"};
 const struct option_row option_attach_timeout = {
     .name = "attach-timeout",
     .metavar = "DURATION",
