@@ -8,7 +8,7 @@
 static bool is_undecided(const struct lq_logical *logical)
 {
     return logical && lq_owner(logical) == LQ_EXTERNAL &&
-           !logical->entry->deployment.has_external_key;
+           logical->entry->deployment.is_undecided;
 }
 
 /* A further argument is the choice of whoever has declared the queue. */

@@ -23,7 +23,7 @@ struct lq_entry_deployment {
     /* The file that has, or is to get, [broker]; NULL: the entry's own. */
     const char *settings_file;
     bool manages_external; /* 'manage_external' is yes */
-    bool has_external_key; /* 'manage_external' is set, to yes or no */
+    bool is_undecided;     /* the files leave 'manage_external' out */
     bool has_policies;     /* 'policies' is yes */
 };
 

@@ -94,7 +94,7 @@ void lq_set_deployment(const struct lq_config *config,
         .settings_file = lq_config_settings_file(config, arena),
         .manages_external =
             manages_external(external) && !lq_owners_differ_on_external(config),
-        .has_external_key = external->lines[LQ_BROKER_KEY_manage_external] > 0,
+        .is_undecided = external->lines[LQ_BROKER_KEY_manage_external] == 0,
         .has_policies = lq_is_yes(
             lq_keys[LQ_BROKER_KEY_policies].choices[policies->policies])};
 
