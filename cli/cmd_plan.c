@@ -247,11 +247,13 @@ static enum exit_code run_command(struct invocation *invocation)
     /* whoever loads the plan must not declare external entries either */
     if (code == EXIT_DONE && declares && planned.external > 0) {
         report_warning(
-            invocation,
-            "%s not in the %s: others declare external entries, unless "
-            "lilyq.ini has 'manage_external = yes' in [broker]",
+            invocation, "%s not in the %s: others declare external entries%s",
             lq_counted(invocation->arena, planned.external, "external entry"),
-            declares);
+            declares,
+            *info_text(invocation, LILYQ_INFO_LILY_FILES)
+                ? ", unless you set 'manage_external = yes' in [broker] of "
+                  "lilyq.ini"
+                : "");
     }
     if (code == EXIT_DONE && wanted.policies && !definitions_only(invocation)) {
         policy_options_tell(invocation, policies.broker_version);

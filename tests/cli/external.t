@@ -48,6 +48,11 @@ for role in deployer migrator operator publisher viewer; do
 done
 like_in external permissions --role consumer
 isnt "$out" "$("$lilyq" permissions --role consumer managed)" 'a consumer that declares needs more'
+for command in 'plan -o definitions' policies; do
+    # shellcheck disable=SC2086 # a command and its options
+    run "$lilyq" $command external
+    has "$err" "'$key'" "$command names the key if it leaves Lily's entries out"
+done
 
 ownership_of() {
     "$lilyq" plan "$@" | jq -r '[.queues[].ownership] | unique | join(" ")'
