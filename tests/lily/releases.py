@@ -17,7 +17,7 @@ GUIDE = pathlib.Path(__file__).resolve().parents[2] / "man/lilyq-guide.7"
 
 
 def managed(name=lily.CREATED, **keys):
-    return lily.entry(name, **{"retry_attempts": 2, "retry_backoff_millis": 200, **keys})
+    return lily.entry(name, **{"retry_attempts": 2, **keys})
 
 
 def external(name=lily.CREATED, **keys):
@@ -83,8 +83,8 @@ HISTORIES = {
                          dead_letter_max_messages=30000)]],
     "key and rollback": [[external(routing_key="order.v2")], [external()]],
     "exchange": [[external(exchange_name="sales")]],
-    "delays": [[external(retry_backoff_millis=300)],
-               [external(retry_attempts=3, retry_jitter_ratio=0.2)]],
+    "delays": [[external(retry_backoff_millis=1200)],
+               [external(retry_attempts=3, retry_backoff_millis=200, retry_jitter_ratio=0.2)]],
     "new and removed entry": [[external(), external(lily.PAID)], [external()], [external()]],
 }
 
@@ -100,7 +100,7 @@ def releases_need_no_stop(service, history):
 def release_is_abandoned_before_its_rollout(service):
     service.configure("manage_external = yes")
     install(service, external(queue_type="quorum"))
-    service.write(external(queue_type="quorum", main_max_messages=20000, retry_backoff_millis=300))
+    service.write(external(queue_type="quorum", main_max_messages=5000, retry_backoff_millis=1200))
     service.lilyq("migrate", "--live", "--yes")
     check_service(service)
     release(service, external(queue_type="quorum"))
@@ -173,7 +173,7 @@ def stop_sync_and_start(service, changed, *options):
 
 def consumers_that_declare_are_stopped(service):
     install(service, managed())
-    stop_sync_and_start(service, managed(queue_type="quorum", retry_backoff_millis=300))
+    stop_sync_and_start(service, managed(queue_type="quorum", retry_backoff_millis=1200))
     finish(service)
 
 
