@@ -27,7 +27,7 @@ struct lq_removals {
     struct lq_array items; /* struct lq_removal */
     struct lq_map by_name;
     const char *keys[LQ_REMOVAL_KINDS]; /* see lq_removal_key(); or NULL */
-    bool has_owners; /* the files name different owners */
+    bool has_owners;                    /* the files name different owners */
 };
 
 static inline bool lq_has_removals(const struct lq_topology *plan)
