@@ -45,6 +45,7 @@ def names_the_ways_out_for_lily(test):
     for said in refusal, review, failure.partition("no consumer has attached")[2]:
         assert "start the new release first" in said and "manage_external = yes" in said, said
     assert "add '--live'" not in refusal and 'topology_ownership = "external"' in refusal, refusal
+    assert "dead_letter_exchange and dead_letter_routing_key" in refusal, refusal
     assert "stays replaced" not in failure, failure
 
 

@@ -99,15 +99,13 @@ struct lq_step {
     uint64_t delay_millis; /* of a bucket that drains */
 };
 
-/* Whether consumers may declare an object; `logical` is NULL without an entry.
- */
+/* Whether consumers may declare the objects of `logical`, which may be NULL. */
 static inline bool lq_consumers_may_declare(const struct lq_logical *logical)
 {
     return !logical || !logical->entry->is_managed_external;
 }
 
-/* Whether they surely do: Lily declares a managed entry at each reconnection.
- */
+/* Whether Lily declares the entry, as it does at each reconnection. */
 static inline bool lq_lily_declares(const struct lq_logical *logical)
 {
     return logical && logical->entry->in_lily_file &&
@@ -117,8 +115,9 @@ static inline bool lq_lily_declares(const struct lq_logical *logical)
 /* What lets '--live' replace the queues of such an entry. */
 #define LQ_LILY_LIVE_ADVICE                                                    \
     "start the new release first, or first roll out topology_ownership = "     \
-    "\"external\" alone, with 'manage_external = yes' in [broker] of "         \
-    "lilyq.ini"
+    "\"external\" with the present dead_letter_exchange and "                  \
+    "dead_letter_routing_key, and 'manage_external = yes' in [broker] of "     \
+    "lilyq.ini; see lilyq-guide(7)"
 
 /* In order. Neighbours of one kind may be done together. */
 struct lq_steps {

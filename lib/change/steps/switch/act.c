@@ -321,8 +321,7 @@ static const char *trial_advice(const struct lq_switch_run *run)
     }
     if (lq_lily_declares(logical)) {
         return "Lily declares the former arguments when it reconnects (406), "
-               "so "
-               "stop the consumers, " LQ_LILY_LIVE_ADVICE
+               "so stop the consumers, " LQ_LILY_LIVE_ADVICE
                "; a new release must restart within '--attach-timeout'";
     }
     if (!lq_consumers_may_declare(logical)) {
