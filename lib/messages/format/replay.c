@@ -1,9 +1,11 @@
 #include "messages/format/replay.h"
 
+#include "core/base/clock.h"
 #include "core/base/text.h"
 #include "messages/format/letter.h"
 #include "plan/v2/backoff.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define NAME_MOST ((size_t)128) /* bytes, as the framework has it */
@@ -238,6 +240,33 @@ bool lq_replay_names(const struct lq_replay_how *how,
     for (size_t i = 0; i < how->mend_count; ++i) {
         if (lq_str_equal(how->mends[i].name, LQ_EVENT_ID)) {
             return needs(letter->properties.parts[LQ_HEADERS], &how->mends[i]);
+        }
+    }
+    return false;
+}
+
+bool lq_replay_is_expired(const struct lq_replay_how *how,
+                          const struct lq_letter *letter)
+{
+    const struct lq_bytes headers = letter->properties.parts[LQ_HEADERS];
+    struct lq_field field;
+    char text[2 * LQ_TIME_TEXT];
+    int64_t deadline = 0;
+
+    if (letter->origin.frameworks == 0 ||
+        !lq_fields_find(headers, "task", &field) ||
+        !lq_fields_find(headers, "expires", &field) ||
+        is_mended(how, field.name)) {
+        return false;
+    }
+    const struct lq_bytes value = lq_field_text(&field);
+
+    /* by default, Celery takes a time without an offset for UTC */
+    for (int adds_zone = 0; value.length > 0 && adds_zone < 2; ++adds_zone) {
+        snprintf(text, sizeof(text), "%.*s%s", (int)value.length,
+                 (const char *)value.at, adds_zone ? "Z" : "");
+        if (lq_time_parse(text, &deadline)) {
+            return deadline <= lq_unix_millis();
         }
     }
     return false;

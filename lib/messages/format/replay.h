@@ -75,6 +75,10 @@ enum lq_admission lq_replay_judge(const struct lq_replay_how *how,
 bool lq_replay_names(const struct lq_replay_how *how,
                      const struct lq_letter *letter);
 
+/* Whether the replay is a Celery task whose deadline has passed. */
+bool lq_replay_is_expired(const struct lq_replay_how *how,
+                          const struct lq_letter *letter);
+
 /* Whether a message was published by the run of that id. */
 bool lq_replay_is_of_run(const struct lq_message *message, const char *run_id);
 
