@@ -8,6 +8,7 @@
 #include "watch.h"
 
 #include "core/base/quantity.h"
+#include "core/base/shell.h"
 #include "core/base/text.h"
 
 #include <poll.h>
@@ -293,6 +294,9 @@ static const char *reason_of(const struct invocation *invocation,
         return "the connection was lost";
     case LILYQ_DLQ_RECORD:
         return "the journal or the audit cannot be written";
+    case LILYQ_DLQ_UNTRIED:
+        return lq_format(arena, "the canary may still wait or be retried (%s)",
+                         words);
     }
     return "it failed";
 }
@@ -476,6 +480,39 @@ static enum exit_code conclude(const struct invocation *invocation,
     return EXIT_PARTLY;
 }
 
+/* Prints the command that goes on after a canary that was not tried in time. */
+static void suggest_resume(struct invocation *invocation, const char *queue,
+                           const char *journal)
+{
+    struct lq_arena *const arena = invocation->arena;
+    struct options *const given = &invocation->options;
+    const char *added = info_count(invocation, LILYQ_INFO_NO_CONSUMER_COUNT) > 0
+                            ? "--allow-no-consumer"
+                            : "";
+    const bool has_selection = option_text(invocation, &selection_option);
+    size_t kept = 0;
+
+    /* the journal has the messages, so the options that chose them go */
+    for (size_t i = 0; i < given->count; ++i) {
+        const struct option_row *const row = given->values[i].row;
+
+        if (row != &expect_option && !letters_is_filter(row) &&
+            (row != &journal_option || has_selection)) {
+            given->values[kept++] = given->values[i];
+        }
+    }
+    given->count = kept;
+    if (!has_selection) {
+        added = lq_joined(
+            arena, added, " ",
+            lq_format(arena, "--resume %s", lq_shell_quoted(arena, journal)));
+    }
+    remedy_suggest(invocation,
+                   "to go on with a new canary once the consumers have caught "
+                   "up, or with '--canary-wait' added to wait a fixed time",
+                   added, queue);
+}
+
 enum exit_code acting_run(struct invocation *invocation,
                           const struct acting *acting,
                           struct lilyq_dlq_options *options)
@@ -545,5 +582,8 @@ enum exit_code acting_run(struct invocation *invocation,
     }
     remedy_report(invocation,
                   options->source ? options->source : options->queue);
+    if (report.stop == LILYQ_DLQ_UNTRIED && !invocation->reporter.agent) {
+        suggest_resume(invocation, options->queue, report.journal);
+    }
     return code == EXIT_DONE ? printed : code;
 }

@@ -36,7 +36,7 @@ static const struct option_row no_consumer_option = {
     .help = "replay even if nobody consumes the main queue"};
 static const struct option_row wait_for_room_option = {
     .name = "wait-for-room",
-    .help = "wait while the main queue is full, instead of stopping"};
+    .help = "wait for room in the destination, instead of stopping"};
 
 static const struct option_row continue_option = {
     .name = "continue",
@@ -58,8 +58,8 @@ static const struct option_row to_queue_option = {
 static const struct option_row canary_wait_option = {
     .name = "canary-wait",
     .metavar = "DURATION",
-    .help = "how long to wait after the canary (by default, as long as the "
-            "known retries take)"};
+    .help = "how long to wait after the canary (by default, until the "
+            "broker's counts show that it was tried)"};
 static const struct option_row allow_refused_option = {
     .name = "allow-refused",
     .sets = LILYQ_OPTION_ALLOW_REFUSED,

@@ -225,6 +225,16 @@ void letters_read(const struct invocation *invocation,
     }
 }
 
+bool letters_is_filter(const struct option_row *row)
+{
+    for (size_t i = 0; letters_options[i] != &option_spend_delivery; ++i) {
+        if (row == letters_options[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool letters_exclude(const struct invocation *invocation,
                      const struct option_row *row)
 {

@@ -31,6 +31,9 @@ void letters_read(const struct invocation *invocation,
 bool letters_exclude(const struct invocation *invocation,
                      const struct option_row *row);
 
+/* Whether an option selects messages, so that letters_exclude() refuses it. */
+bool letters_is_filter(const struct option_row *row);
+
 /*
  * Ends a call that looks at letters, as watch_outcome() does; `declined`: the
  * library refused to look, and has said why.

@@ -113,7 +113,7 @@ enum lilyq_option {
     LILYQ_OPTION_GROUP_BY,
     /* text: the audit file that records the bodies read by a look */
     LILYQ_OPTION_READ_AUDIT,
-    /* up to a day: the wait after a canary; default: the known retry time */
+    /* up to a day: the wait after a canary; default: until it was tried */
     LILYQ_OPTION_CANARY_MILLIS,
     /* up to 65535: the width of tables of DLQs and messages; default: any */
     LILYQ_OPTION_COLUMNS,
@@ -1486,14 +1486,15 @@ enum lilyq_dlq_stop {
     LILYQ_DLQ_UNFIT,    /* a letter cannot be published: a problem says why */
     LILYQ_DLQ_LATE,     /* letters can be held no longer */
     LILYQ_DLQ_LOST,     /* a connection was lost */
-    LILYQ_DLQ_RECORD    /* the journal or the audit could not be written */
+    LILYQ_DLQ_RECORD,   /* the journal or the audit could not be written */
+    LILYQ_DLQ_UNTRIED   /* the canary may still wait or be retried: `words` */
 };
 
 /* What a run did with dead letters. All texts are printable. */
 struct lilyq_dlq_report {
     enum lilyq_dlq_ending ending;
     enum lilyq_dlq_stop stop;
-    const char *words; /* of the broker, why it stopped; or NULL */
+    const char *words; /* why it stopped, mostly the broker's; or NULL */
     size_t waiting;    /* letters in the dead-letter queue at first */
     size_t chosen;     /* those of them to act on */
     size_t refused;    /* left out, as a consumer would refuse them again */

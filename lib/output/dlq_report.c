@@ -19,7 +19,8 @@ static const char *const stops[] = {[LILYQ_DLQ_NO_STOP] = NULL,
                                     [LILYQ_DLQ_UNFIT] = "unfit",
                                     [LILYQ_DLQ_LATE] = "late",
                                     [LILYQ_DLQ_LOST] = "connection-lost",
-                                    [LILYQ_DLQ_RECORD] = "record"};
+                                    [LILYQ_DLQ_RECORD] = "record",
+                                    [LILYQ_DLQ_UNTRIED] = "untried"};
 
 static void write_targets(struct lq_json *json,
                           const struct lq_targets *targets)

@@ -170,6 +170,7 @@ static enum lilyq_status act(struct lilyq *run, enum lq_verb verb,
     const char *entry = options->queue;
     struct lq_dlq_job job = {
         .verb = verb,
+        .entries = lq_session_entries(run),
         .options = *options,
         .session.rescue_directory =
             lq_option_text(run, LILYQ_OPTION_RESCUE_DIRECTORY),

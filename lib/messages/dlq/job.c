@@ -45,12 +45,25 @@ uint64_t lq_job_max_replays(const struct lq_dlq_job *job)
  * would not. */
 static bool is_fit(struct lq_dlq_job *job, const struct lq_letter *letter)
 {
+    const struct lq_logical *logical = job->logical;
+    struct lq_replay_how how = job->how;
+
+    /* without an entry, lq_targets_add() leaves out what is malformed */
+    if (letter->malformed ? !job->targets->planned : job->allow_refused) {
+        return true;
+    }
+    if (!job->targets->planned) {
+        logical = lq_targets_entry(job->targets,
+                                   lq_short_text_of(letter->origin.queue).text);
+    }
+    if (!logical) {
+        return true;
+    }
+    how.exchange = logical->entry->exchange_name;
+    how.routing_key = logical->entry->routing_key;
     const enum lq_admission admission =
-        job->how.any_framework && !letter->malformed
-            ? LQ_ADMITTED
-            : lq_replay_judge(&job->how, &letter->message,
-                              job->logical->entry->max_message_size_bytes,
-                              &job->scratch);
+        lq_replay_judge(&how, &letter->message,
+                        logical->entry->max_message_size_bytes, &job->scratch);
 
     if (admission == LQ_ADMITTED) {
         return true;
@@ -68,18 +81,21 @@ static bool is_fit(struct lq_dlq_job *job, const struct lq_letter *letter)
 static enum lq_status admit(struct lq_dlq_job *job, struct lq_letter *letter,
                             const char *queue, bool *out)
 {
-    *out = job->verb != LQ_VERB_REPLAY || !job->targets->planned ||
-           is_fit(job, letter) || !job->options.skip_refused;
-    if (!*out || !job->targets) {
-        return LQ_OK;
-    }
     if (queue) {
         /* a selection or journal repeats the inference; the user does not */
         letter->origin.inferred &=
             !job->to_queue && lq_bytes_are(letter->origin.queue, queue);
         lq_origin_use_queue(&letter->origin, lq_bytes_of(queue));
     }
-    return lq_targets_add(job->targets, letter, out);
+    *out = job->verb != LQ_VERB_REPLAY || is_fit(job, letter) ||
+           !job->options.skip_refused;
+    if (!*out || !job->targets) {
+        return LQ_OK;
+    }
+    const enum lq_status status = lq_targets_add(job->targets, letter, out);
+
+    job->expired += *out && lq_replay_is_expired(&job->how, letter);
+    return status;
 }
 
 static void read_message(const struct lq_dlq_job *job,
@@ -296,7 +312,7 @@ static enum lq_status open_targets(struct lq_dlq_job *job)
         return LQ_OK;
     }
     lq_targets_init(job->targets, &job->session,
-                    replays ? job->queue.name : NULL);
+                    replays ? job->queue.name : NULL, job->entries);
     if (lq_dlq_has_entry(job->logical)) {
         return lq_targets_plan(job->targets,
                                replays ? entry->name : job->queue.name, entry);

@@ -21,6 +21,7 @@
 struct lq_dlq_job {
     enum lq_verb verb; /* the caller sets all up to `data` */
     const struct lq_logical *logical;
+    const struct lq_topology *entries; /* of the files; or NULL */
     struct lilyq_dlq_options options;
     struct lq_session session;    /* with its `rescue_directory` */
     struct lq_dlq_result *result; /* zeroed, but for the ending */
@@ -33,7 +34,7 @@ struct lq_dlq_job {
     bool allow_unroutable;  /* a second failure may reach no queue */
     const char *to_queue;   /* in place of each message's origin; or NULL */
     bool allow_refused;     /* the consumer does not use Lily */
-    uint64_t canary_millis; /* 0: as long as the retries take */
+    uint64_t canary_millis; /* 0: until the canary has been tried */
     enum lq_status (*before_consent)(void *data); /* lets warnings be shown */
     void *data;
     /* Set by the run, unless noted. */
@@ -57,6 +58,7 @@ struct lq_dlq_job {
     struct lq_arena scratch; /* of one letter */
     size_t refused;          /* letters that a consumer would refuse again */
     enum lq_admission reason;
+    size_t expired;        /* Celery tasks whose deadline has passed */
     size_t worn;           /* letters that were replayed too often */
     size_t named;          /* letters that get the same event id */
     uint64_t most_replays; /* of any chosen message */

@@ -3,6 +3,7 @@
 #include "core/base/quantity.h"
 #include "core/base/shell.h"
 #include "core/base/text.h"
+#include "core/policy/risk.h"
 #include "messages/transfer/inspect.h"
 #include "messages/transfer/room.h"
 
@@ -60,23 +61,48 @@ static void check_count(struct lq_dlq_job *job, size_t count)
     }
 }
 
+/* With '--dlq' this only warns, since the consumer may not use Lily. */
+static void report_refused(struct lq_dlq_job *job, size_t count)
+{
+    const char *const words = lq_admission_words(job->reason);
+    const char *const colon = strstr(words, ": ");
+    const char *const reason = colon ? colon + 2 : words;
+    const char *const left =
+        job->refused == 1 ? "it where it is" : "them where they are";
+
+    if (!job->targets->planned) {
+        lq_warning(job->session.diags, NULL,
+                   "if the consumer uses Lily, it will refuse %zu of %s, the "
+                   "first because %s, and dead-letter %s without application "
+                   "headers; '--skip-refused' leaves %s",
+                   job->refused, counted(job, count), reason,
+                   lq_it_or_them(job->refused), left);
+        return;
+    }
+    const char *const skip = fewer(job, "--skip-refused", count - job->refused);
+    const char *const option = skip ? skip : "--allow-refused";
+
+    REFUSE(job, job->allow_refused ? NULL : option,
+           "%zu of %s would be refused again by a Lily consumer, "
+           "the first because %s; "
+           "'--skip-refused' leaves %s; if the consumer does "
+           "not use Lily, '--allow-refused' replays %s",
+           job->refused, counted(job, count), reason, left,
+           lq_it_or_them(job->refused));
+}
+
 static void check_messages(struct lq_dlq_job *job, size_t count)
 {
     if (job->refused > 0 && !job->options.skip_refused) {
-        const char *const words = lq_admission_words(job->reason);
-        const char *const colon = strstr(words, ": ");
-        const char *const skip =
-            fewer(job, "--skip-refused", count - job->refused);
-        const char *const option = skip ? skip : "--allow-refused";
-
-        REFUSE(job, job->allow_refused ? NULL : option,
-               "%zu of %s would be refused again by a Lily consumer, "
-               "the first because %s; "
-               "'--skip-refused' leaves %s; if the consumer does "
-               "not use Lily, '--allow-refused' replays %s",
-               job->refused, counted(job, count), colon ? colon + 2 : words,
-               job->refused == 1 ? "it where it is" : "them where they are",
-               lq_it_or_them(job->refused));
+        report_refused(job, count);
+    }
+    if (job->expired > 0) {
+        lq_warning(job->session.diags, NULL,
+                   "a Celery worker will discard %zu of %s, because the "
+                   "deadline in the header 'expires' has passed; '--set-header "
+                   "expires=2999-01-01T00:00:00Z' gives every message a later "
+                   "deadline",
+                   job->expired, counted(job, count));
     }
     if (job->worn > 0) {
         REFUSE(job,
@@ -245,13 +271,35 @@ static struct lq_count bytes_in(const struct lq_target_queue *target)
                         counted ? live->bytes : 0);
 }
 
+/* What a target will hold if no consumer takes a message. */
+static struct lq_amount demand_of(const struct lq_target_queue *target)
+{
+    const struct lq_amount due = lq_inflow_due(&target->inflow);
+    const uint64_t ready = target->info.stats.ready;
+
+    return (struct lq_amount){ready + due.messages + target->messages,
+                              ready * target->inflow.own.size.value +
+                                  due.bytes + target->body_bytes};
+}
+
+/* The start of an excess that `count` messages or bytes are a part of. */
+static const char *because_of(const struct lq_dlq_job *job, uint64_t count,
+                              const char *unit)
+{
+    return count == 0
+               ? ""
+               : lq_format(arena_of(job), "gets %s by dead-lettering, so it ",
+                           lq_counted(arena_of(job), count, unit));
+}
+
 /* Returns how the messages exceed a limit, or NULL; `*fit` of them do fit. */
 static const char *find_excess(const struct lq_dlq_job *job,
                                const struct lq_target_queue *target,
                                uint64_t *fit)
 {
     const struct lq_queue_limits *const limits = &target->info.limits;
-    const uint64_t ready = target->info.stats.ready;
+    const struct lq_amount due = lq_inflow_due(&target->inflow);
+    const uint64_t taken = target->info.stats.ready + due.messages;
     const struct lq_count used = bytes_in(target);
     /* quorum queues may count the properties too */
     const uint64_t bytes =
@@ -260,14 +308,17 @@ static const char *find_excess(const struct lq_dlq_job *job,
              ? target->property_bytes + target->messages * ADDED_HEADER_BYTES
              : 0);
 
-    if (ready + target->messages > limits->messages) {
-        *fit = limits->messages > ready ? limits->messages - ready : 0;
-        return lq_format(arena_of(job), "has room for %s, not for %zu",
+    if (taken + target->messages > limits->messages) {
+        *fit = limits->messages > taken ? limits->messages - taken : 0;
+        return lq_format(arena_of(job), "%shas room for %s, not for %zu",
+                         because_of(job, due.messages, "more message"),
                          counted(job, *fit), target->messages);
     }
-    if (used.value + bytes > limits->bytes) {
+    if (used.value + due.bytes + bytes > limits->bytes ||
+        (due.messages > 0 && demand_of(target).bytes > limits->bytes)) {
         return lq_format(arena_of(job),
-                         "has no room for %" PRIu64 " more bytes", bytes);
+                         "%shas no room for %" PRIu64 " more bytes",
+                         because_of(job, due.bytes, "byte"), bytes);
     }
     return limits->drops_head && limits->bytes != LQ_UNLIMITED && !used.known
                ? "may be near its byte limit, which only current statistics of "
@@ -305,7 +356,65 @@ static void check_room(struct lq_dlq_job *job,
                "queue '%s' %s; '--wait-for-room' waits while it is full, "
                "'--limit' replays fewer",
                target->queue, excess);
+    } else if (!replays && lq_inflow_due(&target->inflow).messages > 0) {
+        REFUSE(job, NULL,
+               "queue '%s' %s: raise its limit, or consume some messages first",
+               target->queue, excess);
     }
+}
+
+/* Near a limit, says what the check for room could not count. */
+static void warn_uncounted(const struct lq_dlq_job *job,
+                           const struct lq_target_queue *target)
+{
+    const struct lq_queue_limits *const limits = &target->info.limits;
+    const char *const source = lq_inflow_uncounted(&target->inflow);
+    struct lq_diags *const diags = job->session.diags;
+
+    if (lq_inflow_lacks_sizes(target)) {
+        lq_warning(diags, NULL,
+                   "cannot count the bytes that queue '%s' holds and gets by "
+                   "dead-lettering, so its room is an estimate: only current "
+                   "statistics of the management API show them",
+                   target->queue);
+    }
+    if (lq_fits_quarters(demand_of(target), limits, 2)) {
+        return;
+    }
+    if (source) {
+        lq_warning(diags, NULL,
+                   "cannot count what queue '%s' will dead-letter to queue "
+                   "'%s', which may get more than half full, and loses "
+                   "messages when it is full",
+                   source, target->queue);
+    } else if (target->inflow.is_blind && lq_loses_when_full(limits, false)) {
+        lq_warning(
+            diags, NULL,
+            "cannot count what other queues will dead-letter to queue '%s', "
+            "which may get more than half full, and loses messages when it is "
+            "full; to count that, use '--management-url'",
+            target->queue);
+    }
+}
+
+/* Decides how the run keeps room in a target for what is dead-lettered to it.
+ */
+static void plan_throttle(const struct lq_dlq_job *job,
+                          struct lq_target_queue *target)
+{
+    const struct lq_queue_limits *const limits = &target->info.limits;
+    struct lq_throttle *const throttle = &target->throttle;
+
+    if (!target->inflow.exists || !lq_is_bounded(limits)) {
+        return;
+    }
+    throttle->retry_millis = job->report->retry_millis;
+    throttle->first_due = lq_inflow_due(&target->inflow).messages;
+    throttle->may_wait = job->options.wait_for_room;
+    throttle->waits =
+        throttle->may_wait && !lq_fits_quarters(demand_of(target), limits, 4);
+    throttle->is_on = throttle->may_wait || (target->inflow.sources.count > 0 &&
+                                             lq_loses_when_full(limits, false));
 }
 
 static void check_target(struct lq_dlq_job *job,
@@ -384,16 +493,17 @@ static enum lq_status refuse_unreturned(struct lq_dlq_job *job)
     const struct lq_target_queue *const left = job->targets->first;
     const size_t limit = job->options.letters->limit;
     struct lq_target_queue likely = {
-        .node = lq_routing_guess(job->graph, job->queue.name),
-        .messages =
-            limit > 0 && limit < left->messages ? limit : left->messages};
+        .node = lq_routing_guess(job->graph, job->queue.name)};
     enum lq_status status = LQ_OK;
 
-    if (!likely.node || left->next || left->obstacle != LQ_OBSTACLE_UNKNOWN) {
+    if (!likely.node || !left || left->next ||
+        left->obstacle != LQ_OBSTACLE_UNKNOWN) {
         return lq_session_refuse(&job->session,
                                  "no matching message can be returned");
     }
     likely.queue = likely.node->queue->name;
+    likely.messages =
+        limit > 0 && limit < left->messages ? limit : left->messages;
     REFUSE(job,
            lq_format(arena_of(job), "--to-queue %s",
                      lq_shell_quoted(arena_of(job), likely.queue)),
@@ -405,6 +515,7 @@ static enum lq_status refuse_unreturned(struct lq_dlq_job *job)
     status = lq_queue_info_read(&job->session, likely.queue, LQ_QUORUM,
                                 &likely.info);
     if (status == LQ_OK) {
+        status = lq_inflow_open(&job->session, &likely, job->queue.name);
         check_target(job, &likely);
     }
     return lq_worse(status, LQ_REFUSED);
@@ -437,8 +548,13 @@ enum lq_status lq_preflight(struct lq_dlq_job *job)
     for (struct lq_target_queue *at = job->targets->first;
          at && status == LQ_OK; at = at->next) {
         if (lq_target_is_used(at)) {
-            status = confirm_length(job, at);
+            status = lq_inflow_open(&job->session, at, job->targets->source);
+            if (status == LQ_OK) {
+                status = confirm_length(job, at);
+            }
             check_target(job, at);
+            warn_uncounted(job, at);
+            plan_throttle(job, at);
         }
     }
     if (job->session.refused == 0) {
@@ -519,6 +635,7 @@ enum lq_status lq_preflight_unread(struct lq_dlq_job *job)
         struct lq_target_queue target = *known;
 
         target.messages = count;
+        status = lq_inflow_open(&job->session, &target, job->targets->source);
         check_target(job, &target);
     }
     /* without a known target, some messages may turn out to have none */

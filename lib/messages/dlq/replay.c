@@ -1,5 +1,6 @@
 #include "messages/dlq/replay.h"
 
+#include "messages/dlq/canary.h"
 #include "messages/transfer/mover.h"
 #include "messages/transfer/republish.h"
 
@@ -15,6 +16,8 @@ struct replaying {
     struct lq_browse watcher; /* sees what comes back */
     size_t bounces;
     uint64_t earlier; /* messages ahead of those that can come back now */
+    struct lq_canary canary;
+    enum lq_status count_status; /* of the last count of a destination */
 };
 
 bool lq_replay_build(const struct lq_dlq_job *job, size_t held,
@@ -110,16 +113,63 @@ static enum lq_status count_bounce(void *data, const struct lq_message *message,
     return LQ_OK;
 }
 
+/* Lets a message go once the canary is over, and its destination has room. */
+static bool admit(void *data, size_t index, bool is_confirmed)
+{
+    struct replaying *const replay = data;
+    struct lq_dlq_job *const job = replay->job;
+    const size_t held = job->tasks.items[index].held;
+    struct lq_target_queue *const target = lq_targets_of(job->targets, held);
+    enum lq_room_answer answer = LQ_ROOM_TAKEN;
+
+    if (index >= job->options.canary && !replay->canary.is_over) {
+        return false;
+    }
+    if (target->throttle.is_on) {
+        const struct lq_held *const message =
+            lq_array_at(&job->browse.chosen, held);
+
+        replay->count_status = lq_throttle_ask(
+            &job->session, target, message->body, is_confirmed, &answer);
+    }
+    if (answer == LQ_ROOM_NONE) {
+        lq_mover_stop(&replay->move, LILYQ_DLQ_FULL, NULL);
+    }
+    return answer == LQ_ROOM_TAKEN;
+}
+
+/* Stops the run if its canary is overdue, or a count has failed. */
+static void watch_destinations(struct replaying *replay)
+{
+    struct lq_mover *const mover = &replay->move;
+
+    if (replay->count_status == LQ_OK && mover->stop == LILYQ_DLQ_NO_STOP &&
+        mover->counts.acked >= mover->pace.canary) {
+        replay->count_status = lq_canary_poll(&replay->canary);
+    }
+    if (replay->count_status != LQ_OK) {
+        lq_mover_stop(mover,
+                      lq_session_is_cancelled(&replay->job->session)
+                          ? LILYQ_DLQ_STOPPED
+                          : LILYQ_DLQ_LOST,
+                      NULL);
+    } else if (replay->canary.overdue) {
+        lq_mover_stop(mover, LILYQ_DLQ_UNTRIED, replay->canary.overdue);
+    }
+}
+
 /* Reads new dead letters, and counts those of this run. */
 static enum lq_status watch(void *data, size_t *bounces)
 {
     struct replaying *const replay = data;
+
+    watch_destinations(replay);
     enum lq_status status = lq_browse_keepalive(&replay->job->browse);
 
     if (status == LQ_OK && replay->watcher.consumer) {
         status = lq_browse_keepalive(&replay->watcher);
     }
-    *bounces = replay->bounces;
+    *bounces = replay->bounces + replay->canary.dead;
     return status;
 }
 
@@ -150,10 +200,10 @@ static enum lq_status begin_watch(struct replaying *replay)
 
 static enum lq_status move(struct lq_dlq_job *job, struct lq_mover_counts *out)
 {
-    static const struct lq_mover_callbacks replays = {make, note, sync,
-                                                      acknowledge, watch};
-    static const struct lq_mover_callbacks restores = {make, note, sync, NULL,
-                                                       watch};
+    static const struct lq_mover_callbacks replays = {
+        make, note, sync, acknowledge, watch, admit};
+    static const struct lq_mover_callbacks restores = {make, note,  sync,
+                                                       NULL, watch, admit};
     struct lq_session *const session = &job->session;
     struct lilyq_dlq_report *const report = job->report;
     const struct lq_pace pace = lq_job_pace(job);
@@ -176,11 +226,15 @@ static enum lq_status move(struct lq_dlq_job *job, struct lq_mover_counts *out)
         status = begin_watch(&replay);
     }
     if (status == LQ_OK) {
+        status = lq_canary_open(job, &replay.canary);
+    }
+    if (status == LQ_OK) {
         status = lq_publisher_open(&session->connection, session->diags,
                                    &replay.move.publisher);
     }
     if (status == LQ_OK) {
         status = lq_mover_run(&replay.move);
+        status = lq_worse(status, replay.count_status);
     }
     lq_publisher_close(replay.move.publisher);
     *out = replay.move.counts;

@@ -192,8 +192,11 @@ static enum lq_status keep(struct source_reading *reading,
         (void)lq_array_add(reading->noted, &noted, arena);
     }
     held = lq_array_push(&browse->chosen, arena);
-    return held ? lq_spill_add(&browse->spill, &line->message, &held->at)
-                : LQ_NOMEM;
+    if (!held) {
+        return LQ_NOMEM;
+    }
+    held->body = line->message.body.length;
+    return lq_spill_add(&browse->spill, &line->message, &held->at);
 }
 
 static enum lq_status take_line(struct source_reading *reading)

@@ -43,7 +43,7 @@ static struct lq_arena *arena_of(const struct lq_targets *targets)
 }
 
 void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
-                     const char *source)
+                     const char *source, const struct lq_topology *entries)
 {
     *targets = (struct lq_targets){.session = session,
                                    .graph = session->graph,
@@ -55,6 +55,17 @@ void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
     lq_map_init(&targets->texts, arena_of(targets));
     lq_array_init(&targets->routes, sizeof(struct lq_target_route));
     lq_array_init(&targets->left, sizeof(struct lq_left_message));
+    lq_map_init(&targets->entries, arena_of(targets));
+    for (size_t i = 0; entries && i < entries->logical_count; ++i) {
+        lq_map_keep(&targets->entries, entries->logicals[i].entry->name,
+                    &entries->logicals[i]);
+    }
+}
+
+const struct lq_logical *lq_targets_entry(const struct lq_targets *targets,
+                                          const char *queue)
+{
+    return lq_map_get(&targets->entries, queue);
 }
 
 /* Returns a lasting copy; "" when out of memory. */
@@ -83,10 +94,67 @@ append(struct lq_targets *targets, const char *queue, enum lq_obstacle obstacle)
         target->node = queue && targets->graph
                            ? lq_graph_node(targets->graph, queue)
                            : NULL;
+        target->logical = queue ? lq_targets_entry(targets, queue) : NULL;
         *targets->end = target;
         targets->end = &target->next;
     }
     return target;
+}
+
+/* Takes the route of a target's entry from the files, or else the broker. */
+static void use_entry(const struct lq_targets *targets,
+                      struct lq_target_queue *target)
+{
+    const struct lq_logical *const logical = target->logical;
+    const struct lq_queue_node *const node = target->node;
+    const struct lq_live_binding *found = NULL;
+    size_t count = 0;
+
+    if (logical) {
+        target->entry_exchange = logical->entry->exchange_name;
+        target->entry_key = logical->entry->routing_key;
+        if (!lq_str_equal(logical->dead_letter_queue, targets->source)) {
+            target->other_dlq = logical->dead_letter_queue;
+        }
+        return;
+    }
+    for (const struct lq_live_binding *at = node ? node->bindings : NULL; at;
+         at = at->next) {
+        if (lq_str_equal_or_null(
+                node->exchange, lq_name_join(arena_of(targets), at->source,
+                                             LQ_DEAD_LETTER_EXCHANGE_SUFFIX))) {
+            found = at;
+            ++count;
+        }
+    }
+    if (count == 1) {
+        target->entry_exchange = found->source;
+        target->entry_key = found->routing_key;
+    }
+}
+
+/* As lq_queue_info_read(); `assumed` is for a queue that is no entry's main
+ * queue. */
+static enum lq_status read_info(const struct lq_targets *targets,
+                                struct lq_target_queue *target,
+                                enum lq_queue_type assumed)
+{
+    const struct lq_entry *const entry =
+        target->logical ? target->logical->entry : NULL;
+    const enum lq_status status =
+        lq_queue_info_read(targets->session, target->queue,
+                           entry ? entry->queue_type : assumed, &target->info);
+
+    /* a user who can see none of the queue's settings has only the plan */
+    if (status == LQ_OK && entry &&
+        target->info.auto_delete == LQ_LIVE_UNKNOWN &&
+        entry->main_max_messages > 0) {
+        target->info.limits.messages = entry->main_max_messages;
+        target->info.limits.bytes =
+            entry->main_max_bytes > 0 ? entry->main_max_bytes : LQ_UNLIMITED;
+        target->info.limits.drops_head = false;
+    }
+    return status;
 }
 
 static enum lq_status examine(const struct lq_targets *targets,
@@ -105,8 +173,10 @@ static enum lq_status examine(const struct lq_targets *targets,
                lq_has_prefix(queue, DIRECT_REPLY_TO)) {
         target->obstacle = LQ_OBSTACLE_MISSING;
     } else if (status == LQ_OK) {
-        status = lq_queue_info_read(targets->session, queue, LQ_QUORUM,
-                                    &target->info);
+        status = read_info(targets, target, LQ_QUORUM);
+    }
+    if (targets->source) {
+        use_entry(targets, target);
     }
     return status;
 }
@@ -179,22 +249,9 @@ enum lq_status lq_targets_plan(struct lq_targets *targets, const char *queue,
 {
     struct lq_target_queue *const target =
         append(targets, queue, LQ_OBSTACLE_NONE);
-    const enum lq_status status =
-        target ? lq_queue_info_read(targets->session, queue, entry->queue_type,
-                                    &target->info)
-               : LQ_NOMEM;
 
     targets->planned = target;
-    /* a user who can see none of the queue's settings has only the plan */
-    if (status == LQ_OK && targets->source &&
-        target->info.auto_delete == LQ_LIVE_UNKNOWN &&
-        entry->main_max_messages > 0) {
-        target->info.limits.messages = entry->main_max_messages;
-        target->info.limits.bytes =
-            entry->main_max_bytes > 0 ? entry->main_max_bytes : LQ_UNLIMITED;
-        target->info.limits.drops_head = false;
-    }
-    return status;
+    return target ? read_info(targets, target, entry->queue_type) : LQ_NOMEM;
 }
 
 enum lq_status lq_targets_require(struct lq_targets *targets, const char *queue)
@@ -332,6 +389,19 @@ static const char *choose_key(struct lq_targets *targets,
 }
 
 /*
+ * Whether a message gets the exchange and the key of its target's entry. It
+ * keeps a route by which it has reached that queue, if Lily accepts the route.
+ */
+static bool takes_entry_route(const struct lq_target_queue *target,
+                              const struct lq_origin *origin)
+{
+    return target->entry_key &&
+           (origin->exchange.length == 0 || origin->routing_key.length == 0 ||
+            (origin->frameworks == 0 &&
+             !lq_bytes_are(origin->work.queue, target->queue)));
+}
+
+/*
  * Prefers the original exchange, then the default, then the replay exchange.
  * The first two must reach the target alone. Without permission for any of
  * them, the message goes to the default exchange under the target's name.
@@ -349,11 +419,14 @@ static enum lq_status find_route(struct lq_targets *targets,
 
     route->queue = target->queue;
     route->key = choose_key(targets, target, letter);
-    if (origin->exchange.length > 0) {
+    if (takes_entry_route(target, origin)) {
+        route->key = target->entry_key;
+        status = try_exchange(targets, target->entry_exchange, route, &found);
+    } else if (origin->exchange.length > 0) {
         status = try_exchange(targets, intern(targets, origin->exchange), route,
                               &found);
     }
-    if (status == LQ_OK && !found && !needs_exchange) {
+    if (status == LQ_OK && !found && !needs_exchange && !target->entry_key) {
         status = try_exchange(targets, "", route, &found);
     }
     if (status == LQ_OK && !found && !target->exchange) {
@@ -382,10 +455,13 @@ static void count_key(const struct lq_targets *targets,
 {
     const char *const unroutable = find_unroutable(targets, target, key);
 
-    target->rekeyed +=
-        !lq_bytes_equal(lq_bytes_of(key), letter->origin.has_route
-                                              ? letter->origin.routing_key
-                                              : letter->message.routing_key);
+    if (letter->origin.has_route) {
+        target->rekeyed += !lq_bytes_are(letter->origin.routing_key, key);
+    } else if (letter->event_id.length > 0) {
+        target->keyless += !target->entry_key;
+    } else {
+        target->rekeyed += !lq_bytes_are(letter->message.routing_key, key);
+    }
     if (unroutable) {
         ++target->unroutable;
         target->unroutable_key = unroutable;
@@ -462,6 +538,16 @@ const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
 {
     return targets && !targets->planned ? lq_array_at(&targets->routes, index)
                                         : NULL;
+}
+
+struct lq_target_queue *lq_targets_of(const struct lq_targets *targets,
+                                      size_t index)
+{
+    const struct lq_target_route *const route =
+        lq_targets_route(targets, index);
+
+    return route ? lq_map_get(&targets->by_name, route->queue)
+                 : targets->planned;
 }
 
 static enum lq_status declare(struct lq_session *session,
@@ -571,6 +657,20 @@ const char *lq_targets_summarize(struct lq_targets *targets)
             last = at;
             ++count;
         }
+        if (at->keyless > 0) {
+            lq_warning(targets->session->diags, NULL,
+                       "the routing key of %s for queue '%s' is unknown, "
+                       "because Lily does not record it: to replay with the "
+                       "entry's key, name the entry's file",
+                       lq_counted(arena, at->keyless, "message"), at->queue);
+        }
+        if (at->other_dlq && lq_target_is_used(at)) {
+            lq_warning(
+                targets->session->diags, NULL,
+                "a message that fails again in queue '%s' goes to queue '%s', "
+                "and stops the run only during the wait of '--canary'",
+                at->queue, at->other_dlq);
+        }
         if (at->inferred > 0) {
             lq_warning(
                 targets->session->diags, NULL,
@@ -602,6 +702,9 @@ uint64_t lq_targets_retry_millis(const struct lq_targets *targets)
                 !(edge->next_in && edge->next_in->from == edge->from)) {
                 sum += (uint64_t)edge->from->ttl;
             }
+        }
+        if (at->logical && lq_target_is_used(at)) {
+            sum = at->logical->max_wait_millis;
         }
         longest = sum > longest ? sum : longest;
     }

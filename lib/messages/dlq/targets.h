@@ -6,6 +6,7 @@
 #define LQ_DLQ_TARGETS_H
 
 #include "messages/dlq/routing.h"
+#include "messages/dlq/throttle.h"
 #include "messages/format/letter.h"
 #include "messages/transfer/queue.h"
 
@@ -30,6 +31,14 @@ struct lq_target_queue {
     struct lq_target_queue *next; /* in the order of their first messages */
     /* The rest is set only without an obstacle. */
     const struct lq_queue_node *node; /* NULL: no management API shows it */
+    const struct lq_logical
+        *logical; /* the entry of this main queue, or NULL */
+    /* The dead-letter queue of that entry, unless the run reads it; or NULL. */
+    const char *other_dlq;
+    /* How its entry's messages are published; NULLs if no entry is known. */
+    const char *entry_exchange;
+    const char *entry_key;
+    size_t keyless; /* messages of Lily whose routing key is unknown */
     uint64_t body_bytes;
     uint64_t property_bytes;
     size_t inferred;   /* messages whose origin no header names */
@@ -38,6 +47,8 @@ struct lq_target_queue {
     const char *unroutable_key; /* of the last of them, as a dead letter */
     bool relies_on_dlx; /* no framework publishes their failures itself */
     struct lq_queue_info info;
+    struct lq_inflow inflow; /* set by lq_preflight(), as is the next */
+    struct lq_throttle throttle;
     /*
      * Its replay exchange, if a message needs it: a fanout exchange for this
      * queue alone. Clients such as Celery publish to the exchange of a delivery
@@ -74,15 +85,23 @@ struct lq_targets {
     struct lq_target_queue **end;
     struct lq_target_queue *unnamed[LQ_OBSTACLE_CONFLICT]; /* by obstacle */
     struct lq_map by_name;
+    struct lq_map entries;   /* struct lq_logical, by main queue */
     struct lq_map conflicts; /* by their descriptions */
     struct lq_map denials;   /* by exchange; "" if the user may publish */
     struct lq_map texts;     /* one copy of each exchange and key */
     struct lq_array routes;  /* struct lq_target_route */
 };
 
-/* Allocates in the arena of the session, which must be open. */
+/*
+ * Allocates in the arena of the session, which must be open. Borrows `entries`,
+ * which may be NULL.
+ */
 void lq_targets_init(struct lq_targets *targets, struct lq_session *session,
-                     const char *source);
+                     const char *source, const struct lq_topology *entries);
+
+/* The entry whose main queue has that name, or NULL. */
+const struct lq_logical *lq_targets_entry(const struct lq_targets *targets,
+                                          const char *queue);
 
 /* Makes a queue of an entry the target of all messages. It may be missing. */
 enum lq_status lq_targets_plan(struct lq_targets *targets, const char *queue,
@@ -106,6 +125,10 @@ enum lq_status lq_targets_skip(struct lq_targets *targets) LQ_CHECK;
 /* NULL if `targets` is, or if the entry gives the route. */
 const struct lq_target_route *lq_targets_route(const struct lq_targets *targets,
                                                size_t index);
+
+/* The target of a message that has a route. */
+struct lq_target_queue *lq_targets_of(const struct lq_targets *targets,
+                                      size_t index);
 
 /* Whether any message is published to the target. */
 static inline bool lq_target_is_used(const struct lq_target_queue *target)
@@ -134,7 +157,8 @@ const char *lq_obstacle_code(enum lq_obstacle obstacle);
 
 /*
  * Estimates when a message that fails again is back: a few seconds, and one
- * pass through each waiting queue that is known to lead to its target.
+ * pass through each waiting queue that is known to lead to its target, or the
+ * retries of the target's entry.
  */
 uint64_t lq_targets_retry_millis(const struct lq_targets *targets);
 

@@ -56,14 +56,11 @@ static struct lq_queue_stats surveyed_stats(const struct lq_session *session,
                 : (struct lq_queue_stats){.exists = !session->surveyed};
 }
 
-/*
- * Declares queues passively in one batch, and leaves out those that are NULL.
- * `*out` has an answer for each of the others.
- */
-static enum lq_status declare_all(struct lq_session *session,
-                                  const char *const *names, size_t count,
-                                  size_t per_channel, struct lq_arena *scratch,
-                                  struct lq_answer **out)
+enum lq_status lq_declare_passively(struct lq_session *session,
+                                    const char *const *names, size_t count,
+                                    size_t per_channel,
+                                    struct lq_arena *scratch,
+                                    struct lq_answer **out)
 {
     struct lq_queue *const queues =
         lq_alloc_array(scratch, count, sizeof(*queues));
@@ -116,8 +113,8 @@ enum lq_status lq_queue_stats_read_all(struct lq_session *session,
         return LQ_OK;
     }
     lq_arena_init(&scratch);
-    enum lq_status status = declare_all(session, queues, count,
-                                        COUNTS_PER_CHANNEL, &scratch, &answers);
+    enum lq_status status = lq_declare_passively(
+        session, queues, count, COUNTS_PER_CHANNEL, &scratch, &answers);
 
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         if (queues[i]) {
@@ -313,8 +310,8 @@ static enum lq_status declare_observed(struct lq_session *session,
         depths[i].api_only |= !session->control;
         names[i] = depths[i].api_only ? NULL : depths[i].queue;
     }
-    return names ? declare_all(session, names, count, DEPTHS_PER_CHANNEL,
-                               scratch, out)
+    return names ? lq_declare_passively(session, names, count,
+                                        DEPTHS_PER_CHANNEL, scratch, out)
                  : LQ_NOMEM;
 }
 

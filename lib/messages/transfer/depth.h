@@ -60,6 +60,16 @@ enum lq_status lq_queue_stats_read_all(struct lq_session *session,
                                        const char *const *queues, size_t count,
                                        struct lq_queue_stats *out) LQ_CHECK;
 
+/*
+ * Declares queues passively in one batch, and leaves out those that are NULL.
+ * `*out` has an answer for each of the others, in `scratch`.
+ */
+enum lq_status lq_declare_passively(struct lq_session *session,
+                                    const char *const *names, size_t count,
+                                    size_t per_channel,
+                                    struct lq_arena *scratch,
+                                    struct lq_answer **out) LQ_CHECK;
+
 /* What the management API reports about a queue. */
 struct lq_queue_totals {
     bool listed;

@@ -159,9 +159,15 @@ static enum lq_status prepare_batch(struct lq_mover *mover, size_t size)
     while (status == LQ_OK && state->batch_count < size &&
            bytes < BATCH_BYTES) {
         const size_t index = retried < state->retry_count
-                                 ? state->retries[retried++]
+                                 ? state->retries[retried]
                                  : state->states.count;
 
+        if (mover->callbacks->admit &&
+            !mover->callbacks->admit(mover->data, index,
+                                     state->open == state->unrecorded)) {
+            break;
+        }
+        retried += retried < state->retry_count;
         status = add_to_batch(mover, index, &bytes);
     }
     state->retry_count -= retried;

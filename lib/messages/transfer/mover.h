@@ -37,6 +37,11 @@ struct lq_mover_callbacks {
      * this run that were dead-lettered again to `*bounces`. Returns as `ack`.
      */
     enum lq_status (*poll)(void *data, size_t *bounces);
+    /*
+     * Whether a message may be prepared now; if not, a later step asks again.
+     * `is_confirmed`: every message that was prepared has its outcome.
+     */
+    bool (*admit)(void *data, size_t index, bool is_confirmed);
 };
 
 struct lq_mover_counts {

@@ -6,9 +6,6 @@
 #include "messages/format/properties.h"
 #include "messages/transfer/poll.h"
 
-/* A queue reports every 5 seconds, and the API collects that as often. */
-#define STATISTICS_MILLIS 12000
-
 struct lq_count lq_room_used(uint64_t ready, uint64_t messages, uint64_t bytes)
 {
     if (ready > 0 && messages >= ready && bytes > 0) {
@@ -49,7 +46,7 @@ static enum lq_status read_used(struct lq_session *session,
                                 struct lq_count *out)
 {
     struct lq_poll poll =
-        lq_poll_of(session, STATISTICS_MILLIS, LQ_SLOW_POLL_MILLIS);
+        lq_poll_of(session, LQ_STATISTICS_MILLIS, LQ_SLOW_POLL_MILLIS);
     const json_t *report = NULL;
     enum lq_status status = LQ_OK;
 

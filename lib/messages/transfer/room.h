@@ -10,6 +10,9 @@
 
 #include "messages/transfer/queue.h"
 
+/* A queue reports every 5 seconds, and the API collects that as often. */
+#define LQ_STATISTICS_MILLIS 12000
+
 /* Bytes that a copy usually adds at most, and after a long history of deaths.
  */
 #define LQ_COPY_GROWTH 512

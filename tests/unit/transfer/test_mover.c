@@ -220,8 +220,8 @@ static bool is_stopped(void *data)
     return world.stopped;
 }
 
-static const struct lq_mover_callbacks callbacks = {make, note, sync, release,
-                                                    watch};
+static const struct lq_mover_callbacks callbacks = {make,    note,  sync,
+                                                    release, watch, NULL};
 static void take_notice(void *data, const char *text)
 {
     (void)data;

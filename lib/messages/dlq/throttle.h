@@ -1,0 +1,47 @@
+/* Keeps a run from taking the room that a destination needs for retries. */
+#ifndef LQ_DLQ_THROTTLE_H
+#define LQ_DLQ_THROTTLE_H
+
+#include "messages/dlq/inflow.h"
+
+/* Of one destination. Times are those of lq_now_millis(). */
+struct lq_throttle {
+    /* Set before the run; the rest is zeroed. */
+    bool is_on;
+    bool may_wait; /* instead of stopping when the retries would not fit */
+    bool waits;    /* already well below the destination's limits */
+    uint64_t retry_millis; /* in which a message passes all delay queues */
+    uint64_t first_due;    /* messages of lq_inflow_due() */
+    /* Private. */
+    struct lq_amount used; /* at the last count, and published since */
+    struct lq_amount due;  /* at the last count */
+    struct lq_amount sent; /* since the destination was last seen empty */
+    uint64_t largest;      /* of `sent`, in bytes */
+    uint64_t counted_at;
+    uint64_t measured_at;
+    uint64_t waits_since; /* 0: the last message had room */
+    bool has_sent;        /* since the last count */
+    bool has_told;        /* the user, that the run waits */
+};
+
+enum lq_room_answer { LQ_ROOM_TAKEN, LQ_ROOM_LATER, LQ_ROOM_NONE };
+
+/*
+ * Takes the room for a message with a body of `bytes`. Counts the queues when
+ * that is due, which needs `is_confirmed`: no publish of the run is under way.
+ * Returns as lq_inflow_count().
+ */
+enum lq_status lq_throttle_ask(struct lq_session *session,
+                               struct lq_target_queue *target, uint64_t bytes,
+                               bool is_confirmed,
+                               enum lq_room_answer *out) LQ_CHECK;
+
+/* Whether such a message may be published, by the last count. Does no I/O. */
+bool lq_throttle_has_room(struct lq_target_queue *target, uint64_t bytes,
+                          uint64_t now);
+
+/* Whether an amount is within so many quarters of a queue's limits. */
+bool lq_fits_quarters(struct lq_amount amount,
+                      const struct lq_queue_limits *limits, unsigned quarters);
+
+#endif
