@@ -1,7 +1,7 @@
 #!/bin/bash
 #
 # No command loses a confirmed message or leaves a queue out of service, whatever
-# state the broker is in. Each seed is one scenario; see main.py.
+# state the broker is in. Each seed draws two scenarios; see main.py.
 #
 #     tests/conservation/conservation.t [OPTION...] [SEED | FIRST-LAST]...
 #

@@ -3,6 +3,8 @@
 scenario.py draws a scenario, state.py builds it, trial.py runs a command of
 commands.py on it, and checks.py judges the result. A seed fixes the scenario, but
 not the broker's timing. Start this program through conservation.t or cluster.t.
+
+On a single broker, each seed also draws a scenario of room.py.
 """
 
 import collections
@@ -16,6 +18,7 @@ from harness.seeded import Verdict, counts, parse_arguments, report, summarize
 
 import checks
 import cluster
+import room
 from cluster_trial import ClusterTrial
 from commands import COMMANDS
 from scenario import draw
@@ -49,7 +52,9 @@ def judge(scenario, its_round=None):
 def play_all(scenarios, pool):
     """Yield the future verdicts as they are reached."""
     if not broker.nodes():
-        yield from as_completed([pool.submit(judge, each) for each in scenarios])
+        yield from as_completed([
+            pool.submit(room.judge if each.command == room.COMMAND else judge, each)
+            for each in scenarios])
         return
     for its_round in cluster.rounds(scenarios):
         futures = [pool.submit(judge, each, its_round) for each in its_round.scenarios]
@@ -58,10 +63,11 @@ def play_all(scenarios, pool):
 
 
 def main():
-    options = parse_arguments(commands=COMMANDS)
-    draw_one = cluster.draw_on_cluster if broker.nodes() else draw
-    scenarios = [draw_one(seed) for seeds in options.seeds for seed in seeds]
-    scenarios = [each for each in scenarios if each.command in (options.command or COMMANDS)]
+    commands = [*COMMANDS, room.COMMAND]
+    options = parse_arguments(commands=commands)
+    draws = [cluster.draw_on_cluster] if broker.nodes() else [draw, room.draw]
+    scenarios = [draw_one(seed) for draw_one in draws for seeds in options.seeds for seed in seeds]
+    scenarios = [each for each in scenarios if each.command in (options.command or commands)]
     if options.list:
         print(*scenarios, sep="\n")
         return 0

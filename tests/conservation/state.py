@@ -19,7 +19,7 @@ STATISTICS_LAG = 11  # seconds
 BATCH = 6  # messages of a special kind
 
 # A busy broker gives up on new quorum queues when dozens start at once.
-_declaring = threading.Semaphore(3)
+declaring = threading.Semaphore(3)
 
 
 @contextlib.contextmanager
@@ -89,7 +89,7 @@ class Site:
     def apply_old(self, entry):
         """Declare the old plan, and wait until its policies are in force."""
         self.write_plan("old.ini", [entry, *self.retired], self.scenario.policies)
-        with _declaring:
+        with declaring:
             if self.lilyq.run("apply", "old.ini").status != DONE:
                 self.lilyq.require("apply", "old.ini")
         if self.scenario.policies and entry.queue_type == "quorum":
