@@ -207,35 +207,63 @@ enum lq_nest_step lq_nest_next(struct lq_nest *nest, struct lq_field *out)
     return LQ_NEST_FIELD;
 }
 
+/* The bytes of a value, without its length and what is nested in it. */
+static size_t own_size(const struct lq_field *field)
+{
+    if (field->type == LQ_FIELD_ARRAY || field->type == LQ_FIELD_TABLE) {
+        return 0;
+    }
+    if (field->type == LQ_FIELD_LONG_STRING || field->type == LQ_FIELD_BYTES) {
+        return field->value.length - 4;
+    }
+    return field->value.length;
+}
+
+static bool measure(struct lq_nest *nest, struct lq_extent *out)
+{
+    size_t value_start = 0; /* `size` before the present outermost value */
+
+    *out = (struct lq_extent){.depth = 1};
+    while (nest->depth > 0) {
+        const size_t depth = nest->depth;
+        struct lq_field field;
+
+        if (lq_nest_next(nest, &field) != LQ_NEST_FIELD) {
+            continue;
+        }
+        if (depth == 1) {
+            ++out->fields;
+            value_start = out->size + field.name.length;
+        }
+        if (nest->levels[depth - 1].named && is_odd(field.name)) {
+            out->odd_name = true;
+        }
+        ++out->values;
+        out->size += field.name.length + own_size(&field);
+        out->longest_name = lq_max(out->longest_name, field.name.length);
+        out->longest_value =
+            lq_max(out->longest_value, out->size - value_start);
+        out->depth = lq_max(out->depth, nest->depth);
+    }
+    return !nest->bad;
+}
+
 bool lq_table_measure(struct lq_bytes table, struct lq_extent *out)
 {
     struct lq_nest nest;
-    struct lq_field field;
-    size_t depth = 1;
 
-    *out = (struct lq_extent){.depth = 1};
     lq_nest_begin(&nest, table);
-    for (;;) {
-        const enum lq_nest_step step = lq_nest_next(&nest, &field);
+    return measure(&nest, out);
+}
 
-        if (step == LQ_NEST_OVER) {
-            return !nest.bad;
-        }
-        if (step == LQ_NEST_FIELD && depth > 1) {
-            ++out->elements;
-        } else if (step == LQ_NEST_FIELD) {
-            /* the length in front of a value does not count */
-            const size_t length =
-                field.value.length - (strchr("SxAF", field.type) ? 4 : 0);
+struct lq_extent lq_field_measure(const struct lq_field *field)
+{
+    struct lq_nest nest = {.levels = {{.rest = field->whole, .named = true}},
+                           .depth = 1};
+    struct lq_extent extent;
 
-            ++out->fields;
-            out->longest_name = lq_max(out->longest_name, field.name.length);
-            out->longest_value = lq_max(out->longest_value, length);
-            out->odd_name = out->odd_name || is_odd(field.name);
-        }
-        depth = nest.depth;
-        out->depth = lq_max(out->depth, depth);
-    }
+    (void)measure(&nest, &extent);
+    return extent;
 }
 
 uint8_t *lq_put_u32(uint8_t *to, uint32_t value)

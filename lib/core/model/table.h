@@ -90,16 +90,18 @@ void lq_nest_begin(struct lq_nest *nest, struct lq_bytes table);
 /* Goes on. `out` is zeroed but for a field. */
 enum lq_nest_step lq_nest_next(struct lq_nest *nest, struct lq_field *out);
 
-/* What a table consists of. */
+/*
+ * What a table consists of. Sizes are the bytes of names and values, without
+ * the types and lengths that frame them.
+ */
 struct lq_extent {
-    size_t fields;   /* of the table itself */
-    size_t elements; /* of all arrays and tables in it */
-    size_t depth; /* of arrays and tables in one another; 1: there are none */
-    size_t longest_name;  /* bytes, in the table itself */
-    size_t longest_value; /* bytes, in the table itself, without the length in
-                             front of them */
-    bool
-        odd_name; /* a name in the table itself is empty or not visible ASCII */
+    size_t fields; /* of the table itself */
+    size_t values; /* at any depth; an array or a table is one too */
+    size_t depth;  /* of arrays and tables in one another; 1: there are none */
+    size_t size;
+    size_t longest_name;  /* at any depth */
+    size_t longest_value; /* with all that is nested in it */
+    bool odd_name;        /* some name is empty or not visible ASCII */
 };
 
 /*
@@ -107,6 +109,9 @@ struct lq_extent {
  * than LQ_DEPTH_MAX.
  */
 bool lq_table_measure(struct lq_bytes table, struct lq_extent *out);
+
+/* Measures one field of such a table, as if the table had no other. */
+struct lq_extent lq_field_measure(const struct lq_field *field);
 
 /*
  * Each writes at `to`, where the caller has made room, and returns what follows

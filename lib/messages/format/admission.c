@@ -1,5 +1,6 @@
 #include "messages/format/admission.h"
 
+#include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "messages/format/letter.h"
@@ -11,7 +12,7 @@
 #define VALUE_MOST 8192     /* bytes */
 #define ENVELOPE_MOST 32768 /* bytes */
 #define ELEMENTS_MOST 256
-#define DEPTH_MOST 4
+#define DEPTH_MOST 5 /* the table of headers, and four levels in it */
 #define KIND_MOST 64
 #define RETRIES_MOST 100
 
@@ -149,30 +150,50 @@ static enum lq_admission judge_identity(struct lq_bytes headers)
                : LQ_REFUSED_RETRY_COUNT;
 }
 
-/* How many headers a hand-off adds to these. */
-static size_t added(struct lq_bytes headers)
+/*
+ * Lily's bounds hold for the headers as they come, and also after a hand-off
+ * has set its own at their longest. Raises `extent` to the greater of the two.
+ */
+static void reserve_hand_off(struct lq_bytes headers, struct lq_extent *extent)
 {
-    static const char *const names[] = {LQ_RETRY_COUNT, LQ_FAILED_ATTEMPT,
-                                        LQ_REJECTION_CODE, "traceparent",
-                                        "tracestate"};
-    struct lq_field field;
-    size_t count = 0;
+    static const struct {
+        const char *name;
+        size_t size;
+    } added[] = {{LQ_RETRY_COUNT, 4},
+                 {LQ_FAILED_ATTEMPT, 4},
+                 {LQ_REJECTION_CODE, 64},
+                 {"traceparent", 55},
+                 {"tracestate", 512}};
+    size_t values = extent->values + LQ_COUNT_OF(added);
+    size_t size = extent->size;
 
-    for (size_t i = 0; i < LQ_COUNT_OF(names); ++i) {
-        count += !lq_fields_find(headers, names[i], &field);
+    for (size_t i = 0; i < LQ_COUNT_OF(added); ++i) {
+        struct lq_field field;
+
+        size += strlen(added[i].name) + added[i].size;
+        if (lq_fields_find(headers, added[i].name, &field)) {
+            const struct lq_extent replaced = lq_field_measure(&field);
+
+            values -= replaced.values;
+            size -= replaced.size;
+        } else {
+            ++extent->fields;
+        }
     }
-    return count;
+    extent->values = lq_max(extent->values, values);
+    extent->size = lq_max(extent->size, size);
 }
 
-static enum lq_admission judge_bounds(const struct lq_message *message,
-                                      struct lq_bytes headers)
+static enum lq_admission judge_bounds(const struct lq_properties *properties)
 {
+    const struct lq_bytes headers = properties->parts[LQ_HEADERS];
     struct lq_extent extent = {.depth = 1};
 
     if (headers.length > 0 && !lq_table_measure(headers, &extent)) {
         return LQ_REFUSED_MALFORMED;
     }
-    if (extent.fields + added(headers) > HEADERS_MOST) {
+    reserve_hand_off(headers, &extent);
+    if (extent.fields > HEADERS_MOST) {
         return LQ_REFUSED_HEADER_COUNT;
     }
     if (extent.longest_name > NAME_MOST || extent.odd_name) {
@@ -181,10 +202,10 @@ static enum lq_admission judge_bounds(const struct lq_message *message,
     if (extent.longest_value > VALUE_MOST) {
         return LQ_REFUSED_HEADER_VALUE;
     }
-    if (message->properties.length > ENVELOPE_MOST) {
+    if (extent.size + lq_properties_size(properties) > ENVELOPE_MOST) {
         return LQ_REFUSED_ENVELOPE_SIZE;
     }
-    if (extent.elements > ELEMENTS_MOST) {
+    if (extent.values > ELEMENTS_MOST) {
         return LQ_REFUSED_ELEMENTS;
     }
     return extent.depth > DEPTH_MOST ? LQ_REFUSED_DEPTH : LQ_ADMITTED;
@@ -202,7 +223,7 @@ enum lq_admission lq_admission_judge(const struct lq_message *message,
     if (!is_route(message->exchange) || !is_route(message->routing_key)) {
         return LQ_REFUSED_ROUTE;
     }
-    admission = judge_bounds(message, properties.parts[LQ_HEADERS]);
+    admission = judge_bounds(&properties);
     if (admission == LQ_ADMITTED) {
         admission = judge_identity(properties.parts[LQ_HEADERS]);
     }

@@ -20,9 +20,9 @@ enum lq_admission {
     LQ_REFUSED_ROUTE,         /* exchange or key empty, long or padded */
     LQ_REFUSED_HEADER_COUNT,  /* over 64, with those of the hand-off */
     LQ_REFUSED_HEADER_NAME,   /* over 128 bytes, or not visible ASCII */
-    LQ_REFUSED_HEADER_VALUE,  /* over 8 KiB, without what tells its length */
-    LQ_REFUSED_ENVELOPE_SIZE, /* properties and headers over 32 KiB */
-    LQ_REFUSED_ELEMENTS,      /* over 256 in nested arrays and tables */
+    LQ_REFUSED_HEADER_VALUE,  /* over 8 KiB, without types and lengths */
+    LQ_REFUSED_ENVELOPE_SIZE, /* over 32 KiB, with those of the hand-off */
+    LQ_REFUSED_ELEMENTS,      /* over 256 values at any depth, likewise */
     LQ_REFUSED_DEPTH,         /* nested deeper than 4 */
     LQ_REFUSED_BODY           /* larger than the entry allows */
 };

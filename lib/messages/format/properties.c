@@ -84,6 +84,20 @@ bool lq_properties_read(struct lq_bytes from, struct lq_properties *out)
     return from.length == 0 && (flags & ~ALL_FLAGS) == 0;
 }
 
+size_t lq_properties_size(const struct lq_properties *properties)
+{
+    size_t size = 0;
+
+    for (size_t i = 0; i < LQ_PROPERTY_COUNT; ++i) {
+        const size_t length = properties->parts[i].length;
+
+        if (length > 0 && rows[i].kind != TABLE) {
+            size += length - (rows[i].kind == SHORT_STRING);
+        }
+    }
+    return size;
+}
+
 struct lq_bytes lq_properties_write(const struct lq_properties *properties,
                                     struct lq_arena *arena)
 {

@@ -46,6 +46,9 @@ struct lq_bytes lq_properties_write(const struct lq_properties *properties,
 struct lq_bytes lq_property_text(const struct lq_properties *properties,
                                  enum lq_property property);
 
+/* The bytes of all properties but the headers, without flags and lengths. */
+size_t lq_properties_size(const struct lq_properties *properties);
+
 /* The name of a property as AMQP has it: "content_type". A constant. */
 const char *lq_property_name(enum lq_property property);
 

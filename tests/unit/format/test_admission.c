@@ -188,25 +188,75 @@ static void put_array(size_t elements)
     put_end(&wire, from);
 }
 
-static void what_is_nested_has_bounds(void **state)
+/* Judges a header of so many tables in one another, around one field. */
+static enum lq_admission with_tables(size_t count, const char *name,
+                                     const char *text)
 {
-    size_t starts[4];
+    size_t starts[5];
 
-    (void)state;
-    put_array(256);
-    assert_int_equal(judge(""), LQ_ADMITTED);
-    put_array(257);
-    assert_int_equal(judge(""), LQ_REFUSED_ELEMENTS);
     put_headers(&wire);
     put_identity(&wire);
-    for (size_t i = 0; i < 4; ++i) {
-        put_field(&wire, i ? NULL : "a", 'A');
+    for (size_t i = 0; i < count; ++i) {
+        put_field(&wire, "a", 'F');
         starts[i] = put_begin(&wire);
     }
-    for (size_t i = 4; i > 0; --i) {
+    put_text(&wire, name, text);
+    for (size_t i = count; i > 0; --i) {
         put_end(&wire, starts[i - 1]);
     }
-    assert_int_equal(judge(""), LQ_REFUSED_DEPTH);
+    return judge("");
+}
+
+/* A text of up to 8192 bytes. */
+static const char *filler(size_t length)
+{
+    static char text[8193];
+
+    memset(text, 'x', 8192);
+    return text + 8192 - length;
+}
+
+static void what_is_nested_has_bounds(void **state)
+{
+    (void)state;
+    /* the three ids, the five of a hand-off and the array count too */
+    put_array(247);
+    assert_int_equal(judge(""), LQ_ADMITTED);
+    put_array(248);
+    assert_int_equal(judge(""), LQ_REFUSED_ELEMENTS);
+    assert_int_equal(with_tables(4, filler(128), ""), LQ_ADMITTED);
+    assert_int_equal(with_tables(5, "a", ""), LQ_REFUSED_DEPTH);
+    assert_int_equal(with_tables(1, filler(129), ""), LQ_REFUSED_HEADER_NAME);
+    assert_int_equal(with_tables(1, "a b", ""), LQ_REFUSED_HEADER_NAME);
+    assert_int_equal(with_tables(2, "a", filler(8190)), LQ_ADMITTED);
+    assert_int_equal(with_tables(2, "a", filler(8191)),
+                     LQ_REFUSED_HEADER_VALUE);
+}
+
+static void a_hand_off_needs_room(void **state)
+{
+    /* A hand-off takes 725 bytes, unless what it replaces is longer. */
+    static const struct {
+        size_t trace_state, taken;
+    } cases[] = {{0, 725}, {512, 725}, {715, 725}, {716, 726}};
+    const size_t others =
+        strlen(LQ_EVENT_ID EVENT LQ_SCHEMA_VERSION "1" LQ_CONTENT_KIND) +
+        strlen("order.created") + strlen("abcd");
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); ++i) {
+        for (size_t over = 0; over < 2; ++over) {
+            put_headers(&wire);
+            put_identity(&wire);
+            put_text(&wire, "tracestate", filler(cases[i].trace_state));
+            put_text(&wire, "a", filler(8192));
+            put_text(&wire, "b", filler(8192));
+            put_text(&wire, "c", filler(8192));
+            put_text(&wire, "d", filler(8192 - others - cases[i].taken + over));
+            assert_int_equal(judge(""),
+                             over ? LQ_REFUSED_ENVELOPE_SIZE : LQ_ADMITTED);
+        }
+    }
 }
 
 static void the_default_exchange_is_refused(void **state)
@@ -260,6 +310,7 @@ int main(void)
         cmocka_unit_test(headers_have_bounds),
         cmocka_unit_test(a_header_has_up_to_8_kib_of_its_own),
         cmocka_unit_test(what_is_nested_has_bounds),
+        cmocka_unit_test(a_hand_off_needs_room),
         cmocka_unit_test(the_default_exchange_is_refused),
         cmocka_unit_test(what_nobody_can_read_is_refused),
         cmocka_unit_test(every_verdict_has_words),

@@ -126,10 +126,10 @@ static void measures_what_is_nested(void **state)
     fill(&wire);
     assert_true(lq_table_measure(bytes_of(&wire), &extent));
     assert_int_equal(extent.fields, 18);
-    assert_int_equal(extent.elements, 3);
+    assert_int_equal(extent.values, 18 + 3);
     assert_int_equal(extent.depth, 2);
     assert_int_equal(extent.longest_name, 1);
-    assert_int_equal(extent.longest_value, 1 + 1 + 4 + strlen("in an array"));
+    assert_int_equal(extent.longest_value, strlen("in an array"));
     assert_false(extent.odd_name);
 }
 
