@@ -199,6 +199,12 @@ static enum exit_code run_command(struct invocation *invocation)
                       "this list covers entries only; '--all-queues' finds "
                       "every dead-letter queue");
     }
+    if (has_entries(invocation) && stock.scanned > 0 &&
+        option_text(invocation, &fail_older_option)) {
+        report_note(invocation,
+                    "Lily records no time of failure; if it is your consumer, "
+                    "use '--fail-above' instead of '--fail-older'");
+    }
     input_tell_left_out(invocation, "listed");
     code = judge_scans(invocation);
     if ((option_text(invocation, &fail_above_option) &&

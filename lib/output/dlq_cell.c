@@ -6,6 +6,8 @@
 #include "output/grid.h"
 #include "plan/explain/figure.h"
 
+#include <stdio.h>
+
 const char *lq_cell_text(struct lq_bytes text, size_t columns,
                          struct lq_arena *arena)
 {
@@ -31,7 +33,7 @@ const char *lq_cell_age(enum lq_age_source source, int64_t age_millis,
 {
     return source == LQ_AGE_UNKNOWN
                ? "unknown"
-               : lq_format(arena, "%s%s", lq_age_is_exact(source) ? "" : "~",
+               : lq_format(arena, "%s%s", lq_age_is_bound(source) ? "~" : "",
                            lq_duration_about(
                                age_millis > 0 ? (uint64_t)age_millis : 0)
                                .text);
@@ -45,6 +47,12 @@ void lq_json_time(struct lq_json *json, const char *key,
     lq_json_text(json, key,
                  source != LQ_AGE_UNKNOWN && lq_time_text(millis, text) ? text
                                                                         : NULL);
+    if (lq_age_is_bound(source)) {
+        char flag[64];
+
+        (void)snprintf(flag, sizeof(flag), "%s_or_later", key);
+        lq_json_bool(json, flag, true);
+    }
 }
 
 struct lq_bytes lq_origin_label(const struct lq_letter *letter,

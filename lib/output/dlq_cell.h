@@ -18,7 +18,10 @@ const char *lq_cell_text(struct lq_bytes text, size_t columns,
 const char *lq_cell_age(enum lq_age_source source, int64_t age_millis,
                         struct lq_arena *arena);
 
-/* Writes a time in millis since 1970; null if its source is unknown. */
+/*
+ * Writes a time in millis since 1970; null if its source is unknown. Adds
+ * KEY_or_later if the time is only a bound.
+ */
 void lq_json_time(struct lq_json *json, const char *key,
                   enum lq_age_source source, int64_t millis);
 

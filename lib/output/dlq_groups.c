@@ -82,7 +82,11 @@ static enum lq_status add_message(struct message_groups *groups,
             group->oldest = time;
         }
         if (first || time.millis > group->newest.millis) {
-            group->newest = time;
+            group->newest.millis = time.millis;
+        }
+        /* any message whose time is only a bound may be the newest */
+        if (!lq_age_is_bound(group->newest.source)) {
+            group->newest.source = time.source;
         }
     }
     return lq_arena_status(scratch, LQ_OK);

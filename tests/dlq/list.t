@@ -174,6 +174,7 @@ is "$(grep -oE '(OLDEST|~).*[^ ]' <<<"$out" | sed -E 's/ +/ /g')" 'OLDEST REASON
 ~2 d 2 h CARD_DECLINED 3, OUT_OF_STOCK 2' 'and the table shows the age of the oldest'
 list -m --scan 100 --fail-older 2d
 exits 3 'an alarm is raised by a letter that is too old'
+has "$err" "use '--fail-above' instead" "Lily's users are pointed to the alarm by count"
 list -m --scan 1 --fail-older 1h
 exits 0 'but not by one that does not say how old it is'
 for name in orders.created orders.paid; do

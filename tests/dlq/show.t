@@ -77,6 +77,11 @@ is "$(cat problems problems-w)" "$(yes 'the bodies of the messages were not kept
 
 is "$(ids --code OUT_OF_STOCK --match /order=7)" 7 'conditions choose among them'
 is "$(ids --before 2024-01-01)" 1 'by what is known of their age'
+show orders.created --before 2024-01-01 -o json
+has "$err" "'--before' selected 1 message that may have failed later" 'which may be only a bound'
+is "$(jq '.letters[0].died_at_or_later' <<<"$out")" true 'as JSON says too'
+show orders.created --after 1h
+has "$err" "'--after' left out 1 message that may have failed since then" 'on either side'
 show orders.created --code OUT_OF_STOCK --after 1h
 has "$err" "lilyq: left out 14 messages of unknown age; '--include-undated' includes them" \
     'and the others are counted'
@@ -100,7 +105,8 @@ wait $holder 2>/dev/null
 
 # A message that the broker dead-letters itself.
 declare_queue short '{"durable":true,"arguments":{"x-message-ttl":1,"x-dead-letter-exchange":"orders.dlx.v2","x-dead-letter-routing-key":"orders.paid"}}'
-letters 7 1 | "$build/tests/broker/letters" "$url" put '' short
+letters 7 1 '.message.properties.headers |= .[:3]' |
+    "$build/tests/broker/letters" "$url" put '' short
 for ((tries = 0; tries < patience * 10; tries++)); do
     show -m --spend-delivery orders.paid
     [[ $out != *order-created* ]] || break

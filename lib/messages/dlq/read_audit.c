@@ -33,6 +33,7 @@ enum lq_status lq_read_audit_search(const struct lq_session *session,
     struct lq_audit audit;
     enum lq_status status = LQ_OK;
 
+    lq_select_warn(select, session->diags);
     if (path && count > 0) {
         status = open_audit(&audit, path, session, logical, "match");
         if (status == LQ_OK) {

@@ -8,7 +8,10 @@
 
 #include "messages/dlq/look.h"
 
-/* One line, if a selection searched bodies. Also reports unreadable ones. */
+/*
+ * One line, if a selection searched bodies. Also reports unreadable ones, and
+ * calls lq_select_warn().
+ */
 enum lq_status lq_read_audit_search(const struct lq_session *session,
                                     const struct lq_logical *logical,
                                     const struct lq_select *select,

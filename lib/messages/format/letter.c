@@ -11,11 +11,10 @@
 
 const char *lq_age_source_word(enum lq_age_source source)
 {
-    static const char *const words[] = {[LQ_AGE_UNKNOWN] = "unknown",
-                                        [LQ_AGE_X_DEATH] = "x-death",
-                                        [LQ_AGE_HEADER] = "header",
-                                        [LQ_AGE_TIMESTAMP] = "timestamp",
-                                        [LQ_AGE_EVENT_ID] = "event id"};
+    static const char *const words[] = {
+        [LQ_AGE_UNKNOWN] = "unknown",     [LQ_AGE_X_DEATH] = "x-death",
+        [LQ_AGE_HEADER] = "header",       [LQ_AGE_ARRIVAL] = "x-death",
+        [LQ_AGE_TIMESTAMP] = "timestamp", [LQ_AGE_EVENT_ID] = "event id"};
 
     return words[source];
 }
@@ -42,6 +41,27 @@ static bool millis_of(uint64_t seconds, int64_t *out)
     return true;
 }
 
+/*
+ * Whether the last queue that dead-lettered a message only passed it to the
+ * consumer, which then published it to the dead-letter queue itself.
+ */
+static bool precedes_failure(const struct lq_letter *letter,
+                             struct lq_bytes queue, const char *main_queue)
+{
+    char name[UINT8_MAX + 1] = "";
+    size_t length = 0;
+    uint64_t delay = 0;
+
+    if (*main_queue && letter->code.length > 0) {
+        return !lq_bytes_are(queue, main_queue);
+    }
+    if (queue.length == 0 || queue.length >= sizeof(name)) {
+        return false;
+    }
+    memcpy(name, queue.at, queue.length);
+    return lq_name_is_bucket(name, &length, &delay);
+}
+
 /* Takes the latest time, and the newest reason if it is the main queue's. */
 static void take_deaths(struct lq_letter *letter, struct lq_bytes headers,
                         const char *main_queue)
@@ -49,6 +69,7 @@ static void take_deaths(struct lq_letter *letter, struct lq_bytes headers,
     struct lq_field deaths;
     struct lq_field entry;
     struct lq_fields list;
+    struct lq_bytes last_queue = {NULL, 0};
 
     if (!lq_fields_find(headers, "x-death", &deaths) ||
         deaths.type != LQ_FIELD_ARRAY) {
@@ -70,11 +91,18 @@ static void take_deaths(struct lq_letter *letter, struct lq_bytes headers,
             letter->age_source = LQ_AGE_X_DEATH;
             letter->died_millis = millis;
         }
-        if (newest && *main_queue &&
-            lq_bytes_are(lq_header_text(entry.value, "queue"), main_queue)) {
-            letter->origin.queue = lq_header_text(entry.value, "queue");
+        if (!newest) {
+            continue;
+        }
+        last_queue = lq_header_text(entry.value, "queue");
+        if (*main_queue && lq_bytes_are(last_queue, main_queue)) {
+            letter->origin.queue = last_queue;
             letter->reason = lq_header_text(entry.value, "reason");
         }
+    }
+    if (letter->age_source == LQ_AGE_X_DEATH &&
+        precedes_failure(letter, last_queue, main_queue)) {
+        letter->age_source = LQ_AGE_ARRIVAL;
     }
 }
 

@@ -22,14 +22,15 @@ enum lq_age_source {
     LQ_AGE_UNKNOWN,
     LQ_AGE_X_DEATH,   /* the newest time in it */
     LQ_AGE_HEADER,    /* a framework's time of failure */
+    LQ_AGE_ARRIVAL,   /* an x-death before the failure, as of a bucket */
     LQ_AGE_TIMESTAMP, /* the property */
     LQ_AGE_EVENT_ID   /* a UUID of version 7 */
 };
 
-/* Whether the time is that of the failure, rather than of the publish. */
-static inline bool lq_age_is_exact(enum lq_age_source source)
+/* Whether there is a time, but the message may have failed after it. */
+static inline bool lq_age_is_bound(enum lq_age_source source)
 {
-    return source == LQ_AGE_X_DEATH || source == LQ_AGE_HEADER;
+    return source >= LQ_AGE_ARRIVAL;
 }
 
 /*

@@ -317,13 +317,40 @@ bool lq_select_takes(struct lq_select *select, const struct lq_letter *letter,
 {
     const bool undated = (select->has_before || select->has_after) &&
                          letter->age_source == LQ_AGE_UNKNOWN;
-    const bool in_time =
-        (!select->has_before || letter->died_millis < select->before_millis) &&
-        (!select->has_after || letter->died_millis >= select->after_millis);
+    const bool is_bound = lq_age_is_bound(letter->age_source);
+    const bool early =
+        select->has_after && letter->died_millis < select->after_millis;
+    const bool late =
+        select->has_before && letter->died_millis >= select->before_millis;
+    const bool out_of_time = !undated && (late || (early && !is_bound));
 
-    if ((!undated && !in_time) || !is_meant(select, letter, arena)) {
+    if (out_of_time || !is_meant(select, letter, arena)) {
         return false;
     }
-    select->undated += undated && !select->include_undated;
-    return !undated || select->include_undated;
+    if (undated) {
+        select->undated += !select->include_undated;
+        return select->include_undated;
+    }
+    if (early) {
+        ++select->maybe_missed;
+        return false;
+    }
+    select->maybe_extra += is_bound && select->has_before;
+    return true;
+}
+
+void lq_select_warn(const struct lq_select *select, struct lq_diags *diags)
+{
+    if (select->maybe_missed > 0) {
+        lq_warning(diags, NULL,
+                   "'--after' left out %s that may have failed since then: "
+                   "no header records the time of failure",
+                   lq_counted(diags->arena, select->maybe_missed, "message"));
+    }
+    if (select->maybe_extra > 0) {
+        lq_warning(diags, NULL,
+                   "'--before' selected %s that may have failed later: "
+                   "no header records the time of failure",
+                   lq_counted(diags->arena, select->maybe_extra, "message"));
+    }
 }

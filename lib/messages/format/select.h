@@ -34,6 +34,9 @@ struct lq_select {
     const char *pointer; /* a JSON pointer; NULL: the body does not matter */
     const char *value;
     size_t undated; /* letters so far that only lack an age */
+    /* Letters so far whose time is only a bound. */
+    size_t maybe_missed; /* left out, but may have failed in time */
+    size_t maybe_extra;  /* taken, but may have failed too late */
 };
 
 /* The conditions that are options of the run; NULL: not given. */
@@ -63,5 +66,8 @@ enum lq_status lq_select_read(const struct lilyq_letters *asked,
  */
 bool lq_select_takes(struct lq_select *select, const struct lq_letter *letter,
                      struct lq_arena *arena);
+
+/* Warns of the letters on which a time that is only a bound has decided. */
+void lq_select_warn(const struct lq_select *select, struct lq_diags *diags);
 
 #endif

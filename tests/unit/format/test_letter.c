@@ -70,7 +70,8 @@ static void the_newest_death_tells_why_if_it_was_in_the_main_queue(void **state)
         put_end(&wire, 6);
         letter = read_letter();
         assert_bytes(letter.reason, own ? "expired" : "OLD");
-        assert_int_equal(letter.age_source, LQ_AGE_X_DEATH);
+        assert_int_equal(letter.age_source,
+                         own ? LQ_AGE_X_DEATH : LQ_AGE_ARRIVAL);
         assert_int_equal(letter.died_millis, INT64_C(1700000009000));
     }
 }
