@@ -82,8 +82,8 @@ void lq_chart_draw_events(const struct lq_chart *chart)
 
     (void)snprintf(
         text, sizeof(text),
-        "%s%s %s full, in %s: a hand-off is refused, and the consumer stops "
-        "(grey)",
+        "%s%s %s full, in %s: a hand-off is refused, and the whole Lily "
+        "process ends (grey)",
         bucket ? "the bucket of " : "the dead letters",
         bucket ? lq_duration_of(bucket->delay_millis).text : "",
         bucket ? "is" : "are", lq_bound_word(course->level->bound));

@@ -245,7 +245,10 @@ static void write_first(struct lq_writer *writer, const struct lq_load *load)
                    "consumer stops, and the main\n                 queue is "
                    "full after ",
                    time_of(first->main_millis).text,
-                   ", if nobody starts it again\n", NULL);
+                   ", if nobody starts it again;\n"
+                   "                 the whole Lily process ends, with its "
+                   "other entries\n",
+                   NULL);
 }
 
 /* One thing that happens, and when. */

@@ -47,7 +47,7 @@ has "$(<drawing.svg)" 'bound 10000 messages, higher up' \
 hasnt "$(<drawing.svg)" 'class="shared"' 'not even for buckets'
 draws 'dead letters that are full, in messages' plain.ini orders.created \
     --rate 50/s --failure-ratio 0.01 --outage 15m --message-size 4096
-has "$(<drawing.svg)" '1  after 3 min 27 s: the dead letters are full, in messages: a hand-off is refused, and the consumer stops' \
+has "$(<drawing.svg)" '1  after 3 min 27 s: the dead letters are full, in messages: a hand-off is refused, and the whole Lily process ends' \
     'shows when the consumer stops'
 has "$(<drawing.svg)" '2  after 15 min: the outage ends, and the consumer is started again: 35001 messages wait in the main queue' \
     'and what waits when it starts'

@@ -172,7 +172,8 @@ nothing was consumed.
 
   first full     the dead letters, in messages, after 3 min 27 s
                  then no hand-off is confirmed, the consumer stops, and the main
-                 queue is full after 36 min 40 s, if nobody starts it again
+                 queue is full after 36 min 40 s, if nobody starts it again;
+                 the whole Lily process ends, with its other entries
   in buckets     up to 350 messages, after 7 s
   dead letters   10000 messages in the outage
   disk at worst  2147483648 bytes (2 GiB), when every bound is reached
