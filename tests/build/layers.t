@@ -33,7 +33,7 @@ subfolders=(
     'compare/import: findings'
     'compare/records: findings'
     'compare/vhosts: records'
-    'compare/lint: vhosts findings'
+    'compare/lint: vhosts findings records'
     'messages/format:'
     'messages/transfer: format'
     'messages/dlq: transfer format'

@@ -54,7 +54,7 @@ jq -r '.runs[0].tool.driver.rules[].id' "$out_file" >all
 # The codes of --all-queues need no entry, and have their inputs elsewhere.
 is "$({
     find "$data" -mindepth 1 -maxdepth 1 -printf '%f\n'
-    grep -ohE 'LQ0(4[7-9]|[5-7][0-9])' "$root"/tests/{{cli/lint-,dlq/}all-queues,cli/lint-{definitions,slips}}.t
+    grep -ohE 'LQ0(4[7-9]|[5-7][0-9])' "$root"/tests/{{cli/lint-,dlq/}all-queues,cli/lint-{definitions,slips},cli/toml}.t
 } | sort -u)" \
     "$(<all)" 'every code has inputs, and nothing else does'
 is "$(grep -oE '^\.It Cm LQ[0-9]{3} [a-z-]+' "$root/man/lilyq-lint.7" |
@@ -88,7 +88,7 @@ while read -r code slug; do
         test -x "$root/tests/hazards/${shown_by[$slug]:-$slug}.t"
 done < <(sed -n 's/^\.It Cm LQ/LQ/p' "$root/man/lilyq-lint.7")
 is "$not_shown" \
-    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056 LQ063 LQ064 LQ065 LQ069' \
-    'only findings about the input and its limits, or about too old a version, are not shown'
+    'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056 LQ063 LQ064 LQ065 LQ069 LQ075' \
+    'only findings about the input and its limits, too old a version, or Lily, are not shown'
 
 done_testing

@@ -108,7 +108,7 @@ END
 
 # The other codes that the graph finds for entries. Definitions have no keys that a
 # policy could contradict, so a retention is only a warning there.
-tested=
+tested=LQ075 # needs Lily's own file: toml.t
 while read -r both defined kind list; do
     policies "$list"
     has "$(codes . --broker-version 4.2 "$kind.ini" p.json)" "$both" "$both for entries under $list"

@@ -388,7 +388,7 @@ is "$(jq '.runs[0].results | length' lilyq.sarif)" 3 'and leave a log'
 
 # --- what depends on the type of queue, or the version ------------------------------------
 
-stops='when a failure outlasts the retries it fills up, and consumers stop at the first message that they cannot hand to it'
+stops='when a failure outlasts the retries it fills up, and the next dead letter ends the whole Lily process, with its other entries'
 for type in 'classic:; what expires or is rejected then is lost' quorum:; do
     cat >small.ini <<END
 [queue:q]

@@ -295,4 +295,46 @@ chooses 'and overrides lily.toml:2' 'a secret may be another broker' AMQP_URL=am
 printf '[broker]\nurl = amqp://localhost:6\n' >lilyq.ini
 chooses 'overrides localhost:6 of lilyq.ini:2' '[broker] comes first' AMQP_URL=amqp://localhost:5/v
 
+# --- routes that Lily refuses -------------------------------------------------------
+
+# shellcheck disable=SC2016 # these are variables of jq
+words='def bind(source; key; to): .bindings += [{source: source, routing_key: key, destination: to,
+        destination_type: (if to == "café" or to == "wait" then "queue" else "exchange" end)}];
+    def route(to; key): {"dead-letter-exchange": to, "dead-letter-routing-key": key} | del(.[] | nulls);
+    def delay(to; key): .queues[0].arguments = (route(to; key) | with_entries(.key |= "x-" + .));
+    def policy(name; keys): .policies += [{name: "p\(.policies | length)", pattern: name, definition: keys}];
+    def shovel(keys): .parameters = [{component: "shovel", name: "s", vhost: "/",
+        value: ({"src-uri": "amqp://", "src-queue": "wait", "dest-uri": "amqp://"} + keys)}];
+    {queues: [{name: "wait"}], exchanges: [("direct", "topic", "fanout", "headers") | {name: ., type: .}]}'
+refusals() {
+    "$lilyq" lint -q -o json "$1" routes.json | jq '[.findings[] | select(.code == "LQ075")] | length'
+}
+while read -r count edit; do
+    jq -n "$words | $edit" >routes.json
+    is "$(refusals clean.toml) $(refusals same.ini)" "$count 0" "$count refused: $edit"
+done <<'END'
+2 bind("direct"; ""; "café") | bind("topic"; ""; "café")
+0 bind("direct"; "k"; "café") | bind("topic"; "#"; "café")
+0 bind("fanout"; ""; "café") | bind("headers"; ""; "café") | bind("theirs"; ""; "café")
+1 bind("amq.direct"; ""; "café")
+1 bind("direct"; ""; "fanout") | bind("fanout"; ""; "café")
+0 bind("direct"; ""; "orders")
+1 bind("direct"; ""; "topic") | policy("^topic"; {"alternate-exchange": "fanout"}) | bind("fanout"; ""; "café")
+1 delay(""; "café")
+0 delay(""; "café.dlq.v2")
+0 delay(""; null) | bind("fanout"; ""; "wait")
+1 delay(""; null) | bind("direct"; "café"; "wait")
+0 delay("orders"; "k") | bind("direct"; ""; "wait")
+1 delay("fanout"; "") | bind("fanout"; ""; "café")
+1 delay("fanout"; null) | bind("direct"; ""; "wait") | bind("fanout"; ""; "café")
+1 policy("^wait"; route(""; "café"))
+1 policy("^wait"; route("orders"; "k")) | policy("^wait"; route(""; "café"))
+1 policy("dlq"; route(""; "café") + {"message-ttl": 9000})
+1 shovel({"dest-queue": "café"})
+0 shovel({"dest-queue": "café", "dest-uri": "amqp:///other"})
+0 shovel({"src-queue": "café", "dest-queue": "wait"})
+0 shovel({"dest-exchange": "orders", "dest-exchange-key": "k"})
+1 shovel({"dest-exchange": "fanout", "dest-exchange-key": ""}) | bind("fanout"; ""; "café")
+END
+
 done_testing

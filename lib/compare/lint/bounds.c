@@ -68,8 +68,8 @@ static void check_dead_letters(struct lq_lint_run *run,
     lq_lint_found(
         run, LQ_LINT_DLQ_BELOW_BUCKET, logical, small.field,
         "the dead-letter queue, of %s, cannot hold what one bucket, of %s, "
-        "may: when a failure outlasts the retries it fills up, and consumers "
-        "stop at the first message that they cannot hand to it%s",
+        "may: when a failure outlasts the retries it fills up, and the next "
+        "dead letter ends the whole Lily process, with its other entries%s",
         number_text(run, small), number_text(run, large),
         lq_lint_is_quorum(logical)
             ? ""

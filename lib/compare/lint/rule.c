@@ -183,9 +183,9 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_DLQ_BELOW_BUCKET] = ROW(
         "LQ024", "dlq-below-bucket", WARNING, ALWAYS,
         "the dead-letter queue holds less than one bucket: when a failure "
-        "outlasts the retries it fills up, and consumers stop at the first "
-        "message that they cannot hand to it; what a classic main queue then "
-        "dead-letters itself is lost",
+        "outlasts the retries it fills up, and the next dead letter ends the "
+        "whole Lily process, with its other entries; what a classic main queue "
+        "then dead-letters itself is lost",
         "raise the bounds of the dead-letter queue above those of a bucket",
         ONLY_ENTRIES(WHY_LILY)),
     [LQ_LINT_DISK_BUDGET] =
@@ -502,6 +502,13 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "correct the binding or the exchange's type, or ignore the finding "
             "if applications bind their own queues",
             ONLY_DEFINITIONS("an entry binds its own queues")),
+    [LQ_LINT_ROUTE_REFUSED] =
+        ROW("LQ075", "route-refused", WARNING, BROKER,
+            "messages reach an entry of Lily's file with an empty exchange or "
+            "routing key, so Lily dead-letters them unhandled",
+            "send them to a named exchange with a key that is not empty, such "
+            "as the entry's exchange_name and routing_key",
+            ONLY_ENTRIES(WHY_LILY)),
 };
 
 const struct lq_lint_rule *lq_lint_rule(enum lq_lint_code code)

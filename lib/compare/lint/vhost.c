@@ -270,6 +270,7 @@ void lq_vhost_check_queue(struct lq_vhost_lint *lint,
     lq_vhost_check_neighbours(lint, node);
     if (node->exchange && lq_vhost_is_known(node)) {
         lq_vhost_check_routes(lint, node);
+        lq_vhost_check_lily_edges(lint, node);
     }
     if (!lint->only_errors && !lq_vhost_entry(lint, node) &&
         lq_vhost_is_known(node)) {
@@ -320,6 +321,7 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
         lq_vhost_check_policies(lint);
         lq_vhost_check_intent(lint);
         lq_vhost_check_alternates(lint);
+        lq_vhost_check_lily_routes(lint);
         lq_vhost_check_published(lint);
     }
     /* without a version, an object has an error only if the plan has warned */

@@ -11,6 +11,7 @@
 #define LQ_LINT_VHOST_H
 
 #include "compare/lint/lint.h"
+#include "compare/vhosts/wanted.h"
 #include "core/routing/graph.h"
 
 struct lq_vhost_lint {
@@ -22,6 +23,7 @@ struct lq_vhost_lint {
     /* That the graph was made from, or NULL. */
     const struct lq_topology *input;
     const struct lq_topology *chosen; /* the part of it to report on */
+    const struct lq_wanted *wanted;   /* has the files of `input` */
     struct lq_array warnings; /* struct lq_diag, about lines of those files */
     bool is_part; /* of several: a later lint has what is about no vhost */
     bool only_errors;
@@ -153,6 +155,9 @@ void lq_vhost_check_neighbours(struct lq_vhost_lint *lint,
                                const struct lq_queue_node *node);
 void lq_vhost_check_stream(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node);
+void lq_vhost_check_lily_edges(struct lq_vhost_lint *lint,
+                               const struct lq_queue_node *node);
+void lq_vhost_check_lily_routes(struct lq_vhost_lint *lint);
 void lq_vhost_check_policies(struct lq_vhost_lint *lint);
 void lq_vhost_check_alternates(struct lq_vhost_lint *lint);
 void lq_vhost_check_objects(struct lq_vhost_lint *lint);
