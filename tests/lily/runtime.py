@@ -3,6 +3,9 @@
 import json
 import random
 import sys
+import uuid
+
+import pika
 
 import drawn
 import lily
@@ -93,6 +96,7 @@ def dead_letters_are_replayed(service, ownership, queue_type):
     await_dead_letters(service, 2)
     shown = service.lilyq("dlq", "show", lily.CREATED).stdout
     assert "JOB_LATER" in shown and "JOB_INVALID" in shown, shown
+    assert any("JOB_LATER" in line and " ~" in line for line in shown.splitlines()), shown
 
     service.mended.touch()
     service.lilyq("dlq", "replay", lily.CREATED, "--yes")
@@ -101,6 +105,91 @@ def dead_letters_are_replayed(service, ownership, queue_type):
     assert outcomes(service, exhausted) == [(0, "retryable"), (1, "retryable"), (0, "done")]
     assert outcomes(service, permanent) == [(0, "permanent"), (0, "done")]
     assert len({(each["n"], each["event"]) for each in service.attempts()}) == 2, "a new event id"
+
+
+def send(channel, exchange, key, number, headers):
+    """Publish a job in a way that Lily's publisher cannot."""
+    identity = {"x-lily-event-id": str(uuid.uuid4()), "x-lily-schema-version": "1",
+                "x-lily-content-kind": "json"}
+    channel.basic_publish(exchange, key, json.dumps({"n": number}), pika.BasicProperties(
+        content_type="application/json", priority=1, timestamp=1, headers={**identity, **headers}))
+
+
+def handled(service, total):
+    """Wait until each job is done or a dead letter, and return the numbers of the former."""
+    service.wait_until(lambda: len(service.attempts()) + service.vhost.ready(DLQ) == total,
+                       "all jobs have ended")
+    return {each["n"] for each in service.attempts()}
+
+
+def nested(levels):
+    return {"a": nested(levels - 1)} if levels else 1
+
+
+def filling(size):
+    return {**dict.fromkeys("abc", "v" * 8192), "d": "v" * size}
+
+
+# For each bound: the greatest number that Lily admits in a replay, and the headers for a number.
+BOUNDS = {
+    "headers": (54, lambda n: {f"h{index}": 1 for index in range(n)}),
+    "name": (128, lambda n: {"h" * n: 1}),
+    "nested name": (128, lambda n: {"h": [{"a" * n: 1}]}),
+    "character": (126, lambda n: {"h": {chr(n): 1}}),
+    "text": (8192, lambda n: {"h": "v" * n}),
+    "nested text": (8186, lambda n: {"h": {"a": [1, True, "v" * n]}}),
+    "depth": (4, lambda n: {"h": nested(n)}),
+    "values": (245, lambda n: {"h": [1] * n}),
+    "values that a retry replaces": (250, lambda n: {"tracestate": [1] * n}),
+    "size": (7264, filling),
+    "size with a trace": (7264, lambda n: {**filling(n), "tracestate": "a=b"}),
+    "size with a long trace": (6979, lambda n: {**filling(n), "tracestate": "v" * 1000}),
+    "size that a replay lowers": (7264, lambda n: {**filling(n), "x-first-death-queue": "q"}),
+}
+
+
+def the_verdict_holds_at_each_bound(service, queue_type):
+    service.configure("policies = yes")
+    service.write(lily.entry(queue_type=queue_type, retry_attempts=1))
+    service.lilyq("apply")
+    jobs = [(name, over) for name in BOUNDS for over in (0, 1)]
+    expected = {(name, 0) for name in BOUNDS}
+    channel = service.vhost.connect()
+    for number, (name, over) in enumerate(jobs):
+        most, headers = BOUNDS[name]
+        send(channel, "orders.dlx.v2", lily.CREATED, number,
+             {**headers(most + over), "x-lily-rejection-code": str(number)})
+    await_dead_letters(service, len(jobs))
+    shown = service.lilyq("dlq", "show", lily.CREATED, "--limit", "0", "-o", "json").stdout
+    admitted = {jobs[int(each["code"])] for each in json.loads(shown)["letters"]
+                if each["verdict"] == "admitted"}
+    assert admitted == expected, admitted ^ expected
+
+    service.start_consumers()
+    for option in "--skip-refused", "--allow-refused":
+        service.lilyq("dlq", "replay", lily.CREATED, option, "--yes")
+        done = {jobs[number] for number in handled(service, len(jobs))}
+        assert done == expected, (option, done ^ expected)
+
+
+def an_empty_exchange_or_key_is_refused(service):
+    service.write(lily.entry(retry_attempts=1))
+    (service.directory / "routes.json").write_text(json.dumps({
+        "exchanges": [{"name": "billing", "type": "topic"}],
+        "bindings": [
+            {"source": "billing", "routing_key": key, "destination": to, "destination_type": kind}
+            for key, to, kind in ((lily.CREATED, "orders", "exchange"),
+                                  ("second", lily.CREATED, "queue"),
+                                  ("", lily.CREATED, "queue"))]}))
+    report = service.lilyq("lint", "lily.toml", "routes.json", "-o", "json", status=None).stdout
+    assert [each["code"] for each in json.loads(report)["findings"]].count("LQ075") == 1, report
+    service.lilyq("apply", "lily.toml", "routes.json")
+    service.start_consumers()
+    channel = service.vhost.connect()
+    routes = ("billing", lily.CREATED), ("billing", "second"), ("billing", ""), ("", lily.CREATED)
+    for number, route in enumerate(routes):
+        send(channel, *route, number, {})
+    assert handled(service, len(routes)) == {0, 1}
 
 
 def printed_permissions_suffice(service, ownership):
@@ -138,6 +227,8 @@ def manage_external_gives_the_application_no_permission(service):
 OWNERSHIPS, TYPES = ("managed", "external"), ("classic", "quorum")
 CASES = [
     *((dead_letters_are_replayed, each, kind) for each in OWNERSHIPS for kind in TYPES),
+    *((the_verdict_holds_at_each_bound, kind) for kind in TYPES),
+    (an_empty_exchange_or_key_is_refused,),
     *((printed_permissions_suffice, each) for each in OWNERSHIPS),
     (manage_external_gives_the_application_no_permission,),
     *((retries_wait_as_planned, kind) for kind in TYPES),
