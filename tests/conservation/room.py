@@ -10,6 +10,8 @@ restore   a restore of an export of the queue itself, which has no consumer
 
 A refusal must move nothing, and the option that it advises must work. Afterwards every confirmed
 message is handled or in a queue. Only the messages of an unfinished restore may be in a file alone.
+On a busy machine, the retries may return before a run ends. Without --wait-for-room, that run may
+then stop at the full queue, or be refused again.
 """
 
 import collections
@@ -25,7 +27,7 @@ from dataclasses import dataclass
 
 from harness import broker, plans
 from harness.messages import Ledger, Shape
-from harness.program import DONE, REFUSED, Lilyq
+from harness.program import DONE, PARTLY, REFUSED, Lilyq
 from harness.seeded import Verdict, counts
 
 from census import Census
@@ -93,6 +95,7 @@ class Trial:
         self.problems = []
         self.handled = set()
         self.found = collections.Counter()  # by queue
+        self._may_stop = False  # the last run, because retries have returned
         self._may_consume = threading.Event()
         self._has_ended = threading.Event()
 
@@ -192,10 +195,13 @@ class Trial:
             future.result()
 
     def _run(self, *arguments):
-        if "--wait-for-room" in arguments:
+        waits = "--wait-for-room" in arguments
+        if waits:
             self._may_consume.set()
         self.vhost.await_no_locks()
         self.results.append(self.lilyq.run("dlq", *arguments, "--yes"))
+        self._may_stop = (not waits and self.results[-1].status in (PARTLY, REFUSED)
+                          and self.vhost.ready(self.delay_queue) < self.scenario.retries)
         return self.results[-1]
 
     def _replay(self):
@@ -210,7 +216,7 @@ class Trial:
             broker.wait_until(lambda: self.vhost.ready(self.dlq) == scenario.dead_letters,
                               "the refused replay has requeued the dead letters")
             result = self._run("replay", *target, *options)
-        if result.status != DONE:
+        if result.status != DONE and not self._may_stop:
             self.problems.append(("progress", f"the replay ends with status {result.status}"))
 
     def _count(self):
@@ -225,7 +231,8 @@ class Trial:
         moved = (self.handled | census.ids_in(WORK)) & self.ledger.ids("dlq", "exported")
         if limit := re.search(r"--limit (\d+)", " ".join(result.arguments)):
             total = int(limit[1])
-        if len(moved) != {DONE: total, REFUSED: 0}.get(result.status):
+        allowed = {DONE: [total], REFUSED: [0], PARTLY: range(total) if self._may_stop else []}
+        if len(moved) not in allowed.get(result.status, []):
             self.problems.append(
                 ("status", f"status {result.status}, with {len(moved)} of {total} messages moved"))
 
