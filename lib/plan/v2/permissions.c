@@ -175,9 +175,10 @@ enum lq_status lq_grants_collect(const struct lq_topology *topology,
             }
         }
     }
-    for (size_t i = 0; role == LILYQ_OPERATOR && i < topology->logical_count;
+    /* a replay counts the messages of the main queue and of the buckets */
+    for (size_t i = 0; role == LILYQ_OPERATOR && i < topology->queue_count;
          ++i) {
-        add_sight(&collector, topology->logicals[i].entry->name);
+        add_sight(&collector, topology->queues[i].name);
     }
     return lq_arena_status(arena, LQ_OK);
 }

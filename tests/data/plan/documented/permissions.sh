@@ -19,7 +19,7 @@ rabbitmqctl set_permissions -p / lilyq-consumer \
 # operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
     '^(lilyq\.lock\.orders\.created\.dlq\.v2)\z' \
-    '^(orders(\.(created|(dlx|retry)\.v2))?)\z' \
+    '^(orders(\.(created(\.retry\.v2\.(1000|2000|4000)ms)?|(dlx|retry)\.v2))?)\z' \
     '^(orders\.created\.dlq\.v2)\z'
 
 # viewer: counts and reads dead letters

@@ -19,7 +19,7 @@ rabbitmqctl set_permissions -p / lilyq-consumer \
 # operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
     '^(lilyq\.lock\.(legacy\.orders\.dlq\.v2|orders\.dlq\.v2))\z' \
-    '^(legacy(\.(failed|orders|retry\.v2))?|orders(\.(dlx|retry)\.v2)?)\z' \
+    '^(legacy(\.(failed|orders(\.retry\.v2\.1000ms)?|retry\.v2))?|orders(\.(dlx\.v2|retry\.v2(\.1000ms)?))?)\z' \
     '^(legacy\.orders\.dlq\.v2|orders\.dlq\.v2)\z'
 
 # viewer: counts and reads dead letters

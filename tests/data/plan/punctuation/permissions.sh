@@ -19,7 +19,7 @@ rabbitmqctl set_permissions -p / lilyq-consumer \
 # operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
     '^(lilyq\.lock\.(1\. list\.dlq\.v2|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\\.dlq\.v2|end\.dlq\.v2))\z' \
-    '^("quoted"(\.(dlx|retry)\.v2)?|- x(\.(dlx|retry)\.v2)?|1\. list|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\|end|style: "x" classDef: #y; end %%\{init\}%% \\G(\.(dlx|retry)\.v2)?)\z' \
+    '^("quoted"(\.(dlx|retry)\.v2)?|- x(\.(dlx|retry)\.v2)?|1\. list(\.retry\.v2\.1000ms)?|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\(\.retry\.v2\.1000ms)?|end(\.retry\.v2\.1000ms)?|style: "x" classDef: #y; end %%\{init\}%% \\G(\.(dlx|retry)\.v2)?)\z' \
     '^(1\. list\.dlq\.v2|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\\.dlq\.v2|end\.dlq\.v2)\z'
 
 # viewer: counts and reads dead letters

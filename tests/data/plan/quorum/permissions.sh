@@ -19,7 +19,7 @@ rabbitmqctl set_permissions -p / lilyq-consumer \
 # operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
     '^(lilyq\.lock\.(K\xC3\xA4se \+ "Brot" \(it'\''s\)\.dlq\.v2|audit\.dlq\.v2|orders\.created\.(dlq\.v2|v2\.dlq\.v2)))\z' \
-    '^(K\xC3\xA4se \+ "Brot" \(it'\''s\)|audit|it'\''s "dead"|orders(\.(created(\.v2)?|(dlx|retry)\.v2))?)\z' \
+    '^(K\xC3\xA4se \+ "Brot" \(it'\''s\)(\.retry\.v2\.(1000|2000|4000)ms)?|audit(\.retry\.v2\.(1000|2000|4000)ms)?|it'\''s "dead"|orders(\.(created(\.(retry\.v2\.(1000|1200|1600|2000|2400|3200|4000|4800)ms|v2(\.retry\.v2\.(1000|2000|4000)ms)?))?|(dlx|retry)\.v2))?)\z' \
     '^(K\xC3\xA4se \+ "Brot" \(it'\''s\)\.dlq\.v2|audit\.dlq\.v2|orders\.created\.(dlq\.v2|v2\.dlq\.v2))\z'
 
 # viewer: counts and reads dead letters

@@ -19,7 +19,7 @@ rabbitmqctl set_permissions -p / lilyq-consumer \
 # operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
     '^(lilyq\.lock\.(complaints\.dlq\.v2|orders\.(created|paid)\.dlq\.v2))\z' \
-    '^(complaints(\.(dlx|retry)\.v2)?|orders(\.(created|paid|(dlx|retry)\.v2))?)\z' \
+    '^(complaints(\.(dlx\.v2|retry\.v2(\.(1000|1200|1600|2000|2400)ms)?))?|orders(\.(created(\.retry\.v2\.(1000|1200|1600|2000|2400)ms)?|(dlx|retry)\.v2|paid(\.retry\.v2\.(1000|1200|1600|2000|2400|3200|4000|4800|5000)ms)?))?)\z' \
     '^(complaints\.dlq\.v2|orders\.(created|paid)\.dlq\.v2)\z'
 
 # viewer: counts and reads dead letters
