@@ -26,6 +26,7 @@ struct lq_delayed lq_delayed_in(const struct lq_inflow *inflow)
         ++sum.queues;
         sum.messages.known &= at->ready.known;
         sum.messages.value += at->ready.value;
+        sum.total_millis += millis;
         sum.is_brief |= millis < BRIEF_MILLIS;
         if (at->ready.value > 0 || !at->ready.known) {
             sum.millis = lq_max(sum.millis, millis);
@@ -101,10 +102,11 @@ static bool has_no_retry_left(const struct lq_attempts *attempts,
             delayed->messages.value <= attempts->delayed_before);
 }
 
-static void finish_attempt(struct lq_attempts *attempts, uint64_t delay_millis,
-                           uint64_t now)
+static void finish_attempt(struct lq_attempts *attempts,
+                           const struct lq_delayed *delayed, uint64_t now)
 {
     const struct lq_logical *const logical = attempts->logical;
+    uint64_t delay_millis = delayed->millis;
 
     if (logical && attempts->finished < logical->attempt_count) {
         const struct lq_attempt *const retry =
@@ -112,6 +114,10 @@ static void finish_attempt(struct lq_attempts *attempts, uint64_t delay_millis,
 
         delay_millis =
             lq_min(delay_millis, retry->delays_millis[retry->count - 1]);
+    } else if (!logical && attempts->finished < delayed->queues) {
+        /* the order of the queues is unknown, but these waits add up to all */
+        delay_millis =
+            lq_min(delay_millis, delayed->total_millis / delayed->queues);
     }
     ++attempts->finished;
     attempts->until = now + delay_millis;
@@ -150,7 +156,7 @@ void lq_attempts_update(struct lq_attempts *attempts,
         is_handled(attempts, inflow, settled, now)) {
         counts->may_have_failed |= delayed.is_brief && !is_empty(inflow) &&
                                    attempts->finished < delayed.queues;
-        finish_attempt(attempts, delayed.millis, now);
+        finish_attempt(attempts, &delayed, now);
     }
     if (has_no_retry_left(attempts, inflow, &delayed)) {
         attempts->phase = LQ_ATTEMPTS_OVER;

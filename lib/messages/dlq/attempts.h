@@ -51,6 +51,7 @@ struct lq_delayed {
     size_t queues;
     struct lq_count messages;
     uint64_t millis; /* the longest delay that one of the messages may have */
+    uint64_t total_millis; /* of all the queues, empty or not */
     bool is_brief;   /* a message can pass a queue between two counts */
 };
 

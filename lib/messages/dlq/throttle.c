@@ -32,8 +32,9 @@ bool lq_throttle_has_room(struct lq_target_queue *target, uint64_t bytes,
                                     throttle->used.bytes + bytes};
     const struct lq_amount all = {ready.messages + throttle->due.messages,
                                   ready.bytes + throttle->due.bytes};
-    const bool fits =
-        throttle->due.messages == 0 || lq_fits_quarters(all, limits, 4);
+    /* a queue that rejects publishes says by itself when it is full */
+    const bool fits = (throttle->due.messages == 0 && !limits->drops_head) ||
+                      lq_fits_quarters(all, limits, 4);
 
     /* without a consumer, waiting would keep a run that fits from ending */
     throttle->waits |= throttle->may_wait && target->inflow.own.consumers > 0 &&
