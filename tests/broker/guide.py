@@ -13,6 +13,7 @@ import pika
 
 from harness import broker, tap
 from harness.shop import run_cases
+from harness.worker import working
 
 import guide_consumer
 import guide_lily
@@ -202,9 +203,11 @@ def incident_with_an_entry(shop, kind):
     for part, expected in ((slice(3), [(0, "orders.created"), (0, "rejected"), replayed]),
                            (slice(3, None), [(3, f"would replay {COUNT}"), replayed])):
         fail_orders(shop, "orders", *queues)
-        # the guide shows another number of messages
-        reader.follow("AN INCIDENT", *expected, part=part, compares=False)
-        assert [len(shop.take(queue)) for queue in queues] == [COUNT, 0]
+        # a canary needs a consumer; the guide shows another number of messages
+        with working(shop.vhost, queues[0]) as handled:
+            reader.follow("AN INCIDENT", *expected, part=part, compares=False)
+            broker.wait_until(lambda bodies=handled: len(bodies) == COUNT, "all are handled")
+        assert shop.counts(*queues) == [0, 0]
 
 
 def an_incident_with_classic_queues(shop):

@@ -1,0 +1,260 @@
+"""Cases of destination.t. Arguments select cases by name."""
+
+import json
+import signal
+import sys
+import threading
+import time
+import uuid
+
+import pika
+
+from harness import broker
+from harness.shop import AMQP, API, BOTH, run_cases, validate
+from harness.worker import working
+
+DLQ, BUCKET, QUICK_BUCKET = "jobs.dlq.v2", "jobs.retry.v2.300000ms", "jobs.retry.v2.1000ms"
+REPLAY = "dlq replay --yes --spend-delivery"
+
+
+def deploy(shop, kind="classic", messages=100, size=1 << 30, delay=300000):
+    """Apply the entry `jobs`, which has one bucket."""
+    (shop.directory / "lilyq.ini").write_text(
+        f"[queue:jobs]\nexchange_name = work\nrouting_key = job.v1\nqueue_type = {kind}\n"
+        f"retry_attempts = 1\nretry_backoff_millis = {delay}\nmax_retry_backoff_millis = {delay}\n"
+        f"max_message_size_bytes = 1000\nretention.main_max_messages = {messages}\n"
+        f"retention.main_max_bytes = {size}\n" + "".join(
+            f"retention.{role}_max_{unit} = 1000000\n"
+            for unit in ("messages", "bytes") for role in ("retry_bucket", "dead_letter")))
+    shop.run("apply")
+
+
+def put_events(shop, count, queue=DLQ, body="dead"):
+    for _ in range(count):
+        shop.channel.basic_publish("", queue, body, pika.BasicProperties(headers={
+            "x-lily-event-id": str(uuid.uuid4()), "x-lily-schema-version": "1",
+            "x-lily-content-kind": "json"}))
+
+
+def finish(process, status):
+    """Wait for lilyq to exit with a status, and return the rest of its messages."""
+    messages = process.stderr.read()
+    assert process.wait() == status, messages
+    return messages
+
+
+def await_notice(process, text):
+    assert any(text in line for line in process.stderr), f"lilyq has not said: {text}"
+
+
+def counts_the_retries_of_an_entry(shop):
+    deploy(shop, messages=10)
+    put_events(shop, 8)
+    put_events(shop, 3, BUCKET)
+    operator = json.loads(shop.run("permissions --role operator"))["permissions"][0]
+    says = "gets 3 more messages by dead-lettering, so it has room for 7 messages, not for 8"
+    shop.run(f"{REPLAY} --dlq {DLQ}", 4, says)
+    shop.run("dlq export jobs --output-file export")
+    shop.run("dlq restore --yes --dlq jobs export", 4, says)
+    shop.restrict(**{access: operator[access] for access in ("configure", "write", "read")})
+    shop.run(f"{REPLAY} jobs", 4, says)
+    shop.run(f"{REPLAY} jobs --limit 7 --wait-for-room")
+    assert shop.counts(DLQ, "jobs") == [1, 7]
+
+
+def works_without_a_permission_on_the_buckets(shop):
+    deploy(shop, messages=10)
+    put_events(shop, 8)
+    shop.restrict(configure="^lilyq", write="^(work.*|jobs)$", read="dlq")
+    shop.run(f"{REPLAY} jobs")
+    assert shop.counts(DLQ, "jobs") == [0, 8]
+
+
+def counts_the_bytes_of_retries(shop):
+    deploy(shop, size=1000)
+    put_events(shop, 8, body="x" * 100)
+    put_events(shop, 3, BUCKET, "x" * 100)
+    shop.run(f"{REPLAY} jobs", 4, "gets 300 bytes by dead-lettering, so it has no room for 800")
+    shop.run(f"{REPLAY} jobs --limit 7", says="" if shop.managed else "cannot count the bytes")
+
+
+def fills_a_quorum_queue_which_drops_no_retry(shop):
+    deploy(shop, "quorum", messages=10)
+    put_events(shop, 8)
+    put_events(shop, 3, BUCKET)
+    shop.run(f"{REPLAY} jobs")
+
+
+def follows_delay_queues_in_a_row(shop):
+    shop.declare("small", max_length=10, overflow="reject-publish")
+    for queue, target in ("small.wait", "small"), ("small.retry", "small.wait"):
+        shop.declare(queue, message_ttl=300000, dead_letter_exchange="",
+                     dead_letter_routing_key=target)
+        shop.put(2, queue)
+    shop.put(7)
+    if shop.managed:
+        shop.replay("-n --to-queue small", 4, "gets 4 more messages")
+    else:
+        shop.replay("-n --to-queue small", 3, "cannot count what other queues will dead-letter")
+
+
+def only_warns_of_a_long_delay_before_a_consumer(shop):
+    shop.declare("small", max_length=10, overflow="reject-publish")
+    shop.declare("small.wait", message_ttl=86400000, dead_letter_exchange="",
+                 dead_letter_routing_key="small")
+    shop.put(20, "small.wait")
+    shop.put(7)
+    shop.replay("-n --to-queue small", 4, "gets 20 more messages")
+    with working(shop.vhost, "small"):
+        shop.replay("--yes --to-queue small", says="cannot count what queue 'small.wait' will")
+
+
+def stops_for_retries_that_come_during_the_run(shop):
+    deploy(shop, messages=10)
+    put_events(shop, 9)
+    with shop.start(f"{REPLAY} jobs --canary 1 --canary-wait 10s") as process:
+        await_notice(process, "waiting 10 s")
+        process.send_signal(signal.SIGSTOP)
+        put_events(shop, 4, BUCKET)
+        process.send_signal(signal.SIGCONT)
+        assert "gets 4 more by dead-lettering; stopping" in finish(process, 5)
+    assert shop.counts(DLQ, "jobs") == [3, 6]
+
+
+def waits_well_below_the_bound(shop):
+    deploy(shop, messages=20)
+    put_events(shop, 30)
+    put_events(shop, 8, BUCKET)
+    with shop.start(f"{REPLAY} jobs --wait-for-room") as process:
+        await_notice(process, "waiting to leave room")
+        assert shop.counts("jobs") == [7]
+        with working(shop.vhost, "jobs") as bodies:
+            finish(process, 0)
+            broker.wait_until(lambda: len(bodies) == 30, "all are handled")
+
+
+def stops_an_untried_canary_with_a_command_that_goes_on(shop):
+    deploy(shop, delay=1000)
+    put_events(shop, 6)
+    with shop.start(f"{REPLAY} jobs --canary 2 --limit 5 --journal j -o json") as process:
+        messages = finish(process, 5)
+        assert validate(json.load(process.stdout), "report")["stop"] == "untried"
+    assert "has no consumer, 2 ready messages" in messages, messages
+    assert shop.counts(DLQ, "jobs") == [4, 2]
+    with working(shop.vhost, "jobs") as bodies:
+        shop.run(messages.splitlines()[-1].split(maxsplit=1)[1])
+        broker.wait_until(lambda: len(bodies) == 5, "all are handled")
+    assert shop.counts(DLQ) == [1]
+
+
+def waits_for_a_canary_that_fails_slowly(shop):
+    deploy(shop, delay=1000)
+    put_events(shop, 6)
+    is_awaited = threading.Event()
+
+    def fail(channel, properties, body):
+        is_awaited.wait(broker.PATIENCE)
+        channel.basic_publish("", DLQ if "x-death" in properties.headers else QUICK_BUCKET, body,
+                              properties)
+
+    with working(shop.vhost, "jobs", fail), shop.start(f"{REPLAY} jobs --canary 2") as process:
+        await_notice(process, "for the canary to be tried")
+        is_awaited.set()
+        assert "replayed 2 of 6" in finish(process, 5)
+
+
+def passes_a_canary_in_queues_that_are_never_empty(shop):
+    deploy(shop, delay=1000)
+    put_events(shop, 6)
+    put_events(shop, 20, "jobs", "live")
+    put_events(shop, 20, "jobs", "retried")
+
+    def renew(channel, _properties, body):
+        time.sleep(0.02)
+        if body != b"dead":
+            channel.basic_publish("", "jobs" if body == b"live" else QUICK_BUCKET, body)
+
+    with working(shop.vhost, "jobs", renew, prefetch=2):
+        shop.run(f"{REPLAY} jobs --canary 2", says="replayed 6 messages")
+
+
+def sees_a_canary_in_the_dead_letter_queue_of_its_entry(shop):
+    deploy(shop)
+    put_events(shop, 5, "dead")
+    with working(shop.vhost, "jobs", lambda channel, _, body: channel.basic_publish("", DLQ, body)):
+        report = shop.replay("--yes --to-queue jobs --canary 2", 5, f"'{DLQ}' has grown")
+    assert (report["stop"], report["left"]) == ("bounced", 3)
+
+
+def uses_the_key_of_the_entry(shop):
+    def replayed_route(says=""):
+        put_events(shop, 1)
+        shop.run(f"{REPLAY} --dlq {DLQ}", says=says)
+        (method, _, _), = shop.take("jobs")
+        assert method.exchange
+        return method.routing_key
+
+    deploy(shop)
+    assert replayed_route() == "job.v1"
+    (shop.directory / "lilyq.ini").unlink()
+    if shop.managed:
+        assert replayed_route() == "job.v1"
+    else:
+        assert replayed_route("the routing key of 1 message for queue 'jobs' is unknown") == "jobs"
+
+
+def keeps_the_key_of_a_subscription(shop):
+    deploy(shop)
+    shop.channel.queue_bind("jobs", "events", "paid.#")
+    for exchange, key, replayed in ("events", "paid.eu", "paid.eu"), ("", "jobs", "job.v1"):
+        shop.channel.basic_publish(exchange, key, "")
+        shop.reject("jobs")
+        shop.wait_for(1, DLQ)
+        shop.run(f"{REPLAY} --dlq {DLQ}")
+        assert [method.routing_key for method, _, _ in shop.take("jobs")] == [replayed]
+
+
+def warns_of_what_lily_would_refuse(shop):
+    deploy(shop)
+    shop.put(2)
+    put_events(shop, 1, "dead")
+    shop.replay("-n --to-queue jobs", 3, "uses Lily, it will refuse 2 of 3 messages")
+    for options in "jobs --allow-refused", "mail":
+        assert "uses Lily" not in str(shop.replay(f"-n --to-queue {options}", 3))
+    shop.replay("--yes --to-queue jobs --skip-refused")
+    shop.replay("--yes --to-queue jobs --skip-refused", 4, "no matching message")
+    assert shop.counts("dead", "jobs") == [2, 1]
+
+
+def warns_of_celery_tasks_past_their_deadline(shop):
+    for deadline in ("2020-01-01T00:00:00.123456+02:00", "2020-01-01T00:00:00",
+                     "2999-01-01T00:00:00+00:00", None, "soon"):
+        shop.put(headers={"task": "add", "id": "1", "expires": deadline})
+    shop.put(headers={"expires": "2020-01-01T00:00:00Z"})
+    assert "Celery worker will discard 2 of 6" in str(shop.replay("-n --to-queue mail", 3))
+    later = "2999-01-01T00:00:00Z"
+    assert "Celery" not in str(shop.replay(f"--yes --to-queue mail --set-header expires={later}"))
+    assert {each.headers["expires"] for _, each, _ in shop.take("mail")} == {later}
+
+
+CASES = {
+    stops_an_untried_canary_with_a_command_that_goes_on: API,
+    passes_a_canary_in_queues_that_are_never_empty: API,
+    waits_for_a_canary_that_fails_slowly: API,
+    stops_for_retries_that_come_during_the_run: AMQP,
+    counts_the_retries_of_an_entry: BOTH,
+    works_without_a_permission_on_the_buckets: BOTH,
+    counts_the_bytes_of_retries: BOTH,
+    fills_a_quorum_queue_which_drops_no_retry: BOTH,
+    follows_delay_queues_in_a_row: BOTH,
+    only_warns_of_a_long_delay_before_a_consumer: API,
+    waits_well_below_the_bound: BOTH,
+    sees_a_canary_in_the_dead_letter_queue_of_its_entry: BOTH,
+    uses_the_key_of_the_entry: BOTH,
+    keeps_the_key_of_a_subscription: BOTH,
+    warns_of_what_lily_would_refuse: AMQP,
+    warns_of_celery_tasks_past_their_deadline: AMQP,
+}
+
+if __name__ == "__main__":
+    raise SystemExit(run_cases(CASES, sys.argv[1:]))
