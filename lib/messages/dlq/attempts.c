@@ -59,11 +59,6 @@ static uint64_t count_settled(struct lq_attempts *attempts,
                                       : counts->unacked_fall);
 }
 
-static bool is_empty(const struct lq_inflow *inflow)
-{
-    return inflow->own.ready.value + inflow->unacked.value == 0;
-}
-
 /* Whether the consumers have settled the canary messages that they got. */
 static bool is_handled(const struct lq_attempts *attempts,
                        const struct lq_inflow *inflow, uint64_t settled,
@@ -77,9 +72,28 @@ static bool is_handled(const struct lq_attempts *attempts,
     if (millis < (attempts->is_quorum ? LQ_QUORUM_LAG_MILLIS : BRIEF_MILLIS)) {
         return false;
     }
-    /* two counts: a message may have been on its way to a delay queue */
-    return (is_empty(inflow) && attempts->last.unacked.value == 0) ||
-           settled >= attempts->counts.ahead + attempts->counts.most_unacked;
+    const struct lq_attempt_counts *const counts = &attempts->counts;
+    const uint64_t unacked = inflow->unacked.value;
+    const uint64_t before = attempts->unacked_before.value;
+    /* the consumers took the canary beside the long jobs that they still hold
+     */
+    const bool holds_others =
+        unacked == before &&
+        (counts->ahead == 0 || counts->most_unacked > before);
+
+    if (inflow->own.ready.value == 0) {
+        /* two counts: a message may have been on its way to a delay queue */
+        if ((unacked == 0 || holds_others) &&
+            attempts->last.unacked.value == unacked) {
+            return true;
+        }
+        /* other messages overtake a canary whose handlers hang */
+        if (attempts->unacked_before.known &&
+            unacked > before + attempts->canaries / 2) {
+            return false;
+        }
+    }
+    return settled >= counts->ahead + counts->most_unacked;
 }
 
 /* Whether what still waits in the delay queues is taken for other traffic. */
@@ -154,8 +168,9 @@ void lq_attempts_update(struct lq_attempts *attempts,
     }
     if (attempts->phase == LQ_ATTEMPT_UNACKED &&
         is_handled(attempts, inflow, settled, now)) {
-        counts->may_have_failed |= delayed.is_brief && !is_empty(inflow) &&
-                                   attempts->finished < delayed.queues;
+        counts->may_have_failed |=
+            delayed.is_brief && own->ready.value + inflow->unacked.value > 0 &&
+            attempts->finished < delayed.queues;
         finish_attempt(attempts, &delayed, now);
     }
     if (has_no_retry_left(attempts, inflow, &delayed)) {

@@ -35,7 +35,9 @@ struct lq_attempts {
     /* Set by the caller, who zeroes the rest. */
     const struct lq_logical *logical; /* the destination's entry, or NULL */
     bool is_quorum;
+    size_t canaries;         /* messages for this destination */
     uint64_t delayed_before; /* by lq_delayed_in(), before the canary */
+    struct lq_count unacked_before;
     /* The result. */
     enum lq_attempt_phase phase;
     /* Private. */

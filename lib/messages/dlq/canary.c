@@ -23,6 +23,27 @@ struct destination {
     bool has_dead;        /* that queue has grown */
 };
 
+/* Notes what the queues hold without the canary. */
+static enum lq_status open_destination(struct lq_dlq_job *job,
+                                       struct lq_target_queue *target,
+                                       struct destination *out)
+{
+    const enum lq_status status = lq_inflow_count(
+        &job->session, &target->inflow, job->canary_millis == 0);
+
+    *out = (struct destination){
+        .target = target,
+        .attempts = {.logical = target->logical,
+                     .is_quorum = target->info.limits.quorum,
+                     .delayed_before =
+                         lq_delayed_in(&target->inflow).messages.value,
+                     .unacked_before = target->inflow.unacked},
+        .dlq.own.name = target->other_dlq};
+    return status == LQ_OK && target->other_dlq
+               ? lq_inflow_count(&job->session, &out->dlq, false)
+               : status;
+}
+
 enum lq_status lq_canary_open(struct lq_dlq_job *job, struct lq_canary *out)
 {
     struct lq_map seen = {.arena = job->session.diags->arena};
@@ -33,27 +54,22 @@ enum lq_status lq_canary_open(struct lq_dlq_job *job, struct lq_canary *out)
         .is_over = job->verb != LQ_VERB_REPLAY || count == 0 ||
                    count >= job->tasks.count,
         .job = job,
-        .destinations.item_size = sizeof(struct destination)};
+        .destinations.item_size = sizeof(struct destination *)};
     for (size_t i = 0; !out->is_over && i < count && status == LQ_OK; ++i) {
         struct lq_target_queue *const target =
             lq_targets_of(job->targets, job->tasks.items[i].held);
-        struct destination added = {
-            .target = target,
-            .attempts = {.logical = target->logical,
-                         .is_quorum = target->info.limits.quorum},
-            .dlq.own.name = target->other_dlq};
+        struct destination *at = lq_map_get(&seen, target->queue);
 
-        if (lq_map_get(&seen, target->queue)) {
-            continue;
+        if (!at) {
+            at = lq_alloc(seen.arena, sizeof(*at));
+            if (!at) {
+                return LQ_NOMEM;
+            }
+            lq_map_keep(&seen, target->queue, at);
+            lq_array_add(&out->destinations, &at, seen.arena);
+            status = open_destination(job, target, at);
         }
-        status = lq_inflow_count(&job->session, &target->inflow, false);
-        if (status == LQ_OK && target->other_dlq) {
-            status = lq_inflow_count(&job->session, &added.dlq, false);
-        }
-        added.attempts.delayed_before =
-            lq_delayed_in(&target->inflow).messages.value;
-        lq_map_keep(&seen, target->queue, target);
-        lq_array_add(&out->destinations, &added, seen.arena);
+        ++at->attempts.canaries;
     }
     return lq_arena_status(seen.arena, status);
 }
@@ -171,7 +187,8 @@ enum lq_status lq_canary_poll(struct lq_canary *canary)
     const uint64_t end = canary->began + lq_job_pace(canary->job).canary_millis;
 
     for (size_t i = 0; i < canary->destinations.count && status == LQ_OK; ++i) {
-        struct destination *const at = lq_array_at(&canary->destinations, i);
+        struct destination *const at =
+            lq_array_pointer(&canary->destinations, i);
 
         if (canary->job->canary_millis == 0 &&
             at->attempts.phase != LQ_ATTEMPTS_OVER) {

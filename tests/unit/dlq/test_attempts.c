@@ -21,6 +21,7 @@ static const struct row {
     unsigned over_at; /* the second in which the attempts are over */
     unsigned acks_per_second;
     const char *consumers; /* NULL: always one */
+    unsigned unacked_before;
     bool is_quorum;
     bool lacks_entry;
 } rows[] = {
@@ -33,6 +34,10 @@ static const struct row {
     {"handled in the second attempt", "0", "10010", "0110", .over_at = 5},
     {"late totals of a quorum queue", "0", "000005", "0", NEVER,
      .is_quorum = true},
+    {"beside a long job", "0", "6421", "0", 4, .unacked_before = 1},
+    {"in the place of a long job", "543210", "1", "0", NEVER,
+     .unacked_before = 1},
+    {"overtaken by other messages", "0", "5", "0", NEVER, .acks_per_second = 5},
     {"without the API", "0", "?", "0", .over_at = 10},
     {"the same with slow retries", "0", "?", "010000000000010000000000010",
      .over_at = 43},
@@ -60,10 +65,12 @@ static uint64_t seconds_until_over(const struct row *row)
     static const struct lq_attempt retry = {{2000}, 1};
     static const struct lq_logical entry = {.attempts = &retry,
                                             .attempt_count = 1};
-    struct lq_attempts attempts = {.logical = row->lacks_entry ? NULL : &entry,
-                                   .is_quorum = row->is_quorum,
-                                   .delayed_before =
-                                       count_at(row->delayed, 0).value};
+    struct lq_attempts attempts = {
+        .logical = row->lacks_entry ? NULL : &entry,
+        .is_quorum = row->is_quorum,
+        .canaries = 5,
+        .unacked_before = {true, row->unacked_before},
+        .delayed_before = count_at(row->delayed, 0).value};
 
     for (size_t second = 0; second < NEVER; ++second) {
         struct lq_counted_queue bucket = {.ttl_millis = 2000,
