@@ -1,7 +1,9 @@
 """Cases of destination.t. Arguments select cases by name."""
 
 import json
+import os
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -51,8 +53,10 @@ def counts_the_retries_of_an_entry(shop):
     deploy(shop, messages=10)
     put_events(shop, 8)
     put_events(shop, 3, BUCKET)
-    operator = json.loads(shop.run("permissions --role operator"))["permissions"][0]
-    says = "gets 3 more messages by dead-lettering, so it has room for 7 messages, not for 8"
+    operator = json.loads(subprocess.check_output(
+        [os.environ["LILYQ"], "permissions", "-q", "--role", "operator"],
+        cwd=shop.directory))["permissions"][0]
+    says = "up to 3 more messages by dead-lettering, so it has room for 7 messages, not for 8"
     shop.run(f"{REPLAY} --dlq {DLQ}", 4, says)
     shop.run("dlq export jobs --output-file export")
     shop.run("dlq restore --yes --dlq jobs export", 4, says)
@@ -74,7 +78,7 @@ def counts_the_bytes_of_retries(shop):
     deploy(shop, size=1000)
     put_events(shop, 8, body="x" * 100)
     put_events(shop, 3, BUCKET, "x" * 100)
-    shop.run(f"{REPLAY} jobs", 4, "gets 300 bytes by dead-lettering, so it has no room for 800")
+    shop.run(f"{REPLAY} jobs", 4, "up to 300 bytes by dead-lettering, so it has no room for 800")
     shop.run(f"{REPLAY} jobs --limit 7", says="" if shop.managed else "cannot count the bytes")
 
 
@@ -93,9 +97,22 @@ def follows_delay_queues_in_a_row(shop):
         shop.put(2, queue)
     shop.put(7)
     if shop.managed:
-        shop.replay("-n --to-queue small", 4, "gets 4 more messages")
+        shop.replay("-n --to-queue small", 4, "up to 4 more messages")
     else:
         shop.replay("-n --to-queue small", 3, "cannot count what other queues will dead-letter")
+
+
+def heeds_queues_whose_messages_have_their_own_ttl(shop):
+    shop.declare("small", max_length=10)
+    shop.put(4)
+    for queue, status, says in (("other", 3, "cannot count what queue 'other' will"),
+                                ("small.again", 4, "up to 7 more messages")):
+        shop.declare(queue, dead_letter_exchange="", dead_letter_routing_key="small")
+        shop.put(7, queue)
+        shop.replay("-n --to-queue small", status, says)
+    with working(shop.vhost, "small") as bodies:
+        shop.replay("--yes --to-queue small --wait-for-room")
+        broker.wait_until(lambda: len(bodies) == 4, "all are handled")
 
 
 def only_warns_of_a_long_delay_before_a_consumer(shop):
@@ -104,7 +121,7 @@ def only_warns_of_a_long_delay_before_a_consumer(shop):
                  dead_letter_routing_key="small")
     shop.put(20, "small.wait")
     shop.put(7)
-    shop.replay("-n --to-queue small", 4, "gets 20 more messages")
+    shop.replay("-n --to-queue small", 4, "up to 20 more messages")
     with working(shop.vhost, "small"):
         shop.replay("--yes --to-queue small", says="cannot count what queue 'small.wait' will")
 
@@ -247,6 +264,7 @@ CASES = {
     counts_the_bytes_of_retries: BOTH,
     fills_a_quorum_queue_which_drops_no_retry: BOTH,
     follows_delay_queues_in_a_row: BOTH,
+    heeds_queues_whose_messages_have_their_own_ttl: API,
     only_warns_of_a_long_delay_before_a_consumer: API,
     waits_well_below_the_bound: BOTH,
     sees_a_canary_in_the_dead_letter_queue_of_its_entry: BOTH,

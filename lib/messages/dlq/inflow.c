@@ -20,6 +20,15 @@ static struct lq_counted_queue *queue_at(struct lq_inflow *inflow, size_t index)
                                          : &inflow->own;
 }
 
+/* A queue such as "orders.again" may have no TTL, if each message has one. */
+static bool is_delay(const struct lq_queue_node *node, const char *destination)
+{
+    return node->purpose == LQ_PURPOSE_WAITING ||
+           (lq_has_prefix(node->queue->name, destination) &&
+            !lq_node_is_consumed(node) &&
+            !(node->hints & (LQ_HINT_DLQ | LQ_HINT_DEAD)));
+}
+
 /* Adds the queues that dead-letter to `to`, unless they are among `seen`. */
 static void add_sources(struct lq_target_queue *target,
                         const struct lq_counted_queue to, struct lq_map *seen)
@@ -33,8 +42,8 @@ static void add_sources(struct lq_target_queue *target,
         struct lq_counted_queue source = {.name = live->name,
                                           .node = node,
                                           .ttl_millis = node->ttl,
-                                          .is_delay = node->purpose ==
-                                                      LQ_PURPOSE_WAITING,
+                                          .is_delay =
+                                              is_delay(node, target->queue),
                                           .is_at_risk = to.is_at_risk};
 
         if (lq_map_get(seen, live->name) || !(is_direct || source.is_delay)) {
@@ -46,10 +55,9 @@ static void add_sources(struct lq_target_queue *target,
             source.is_at_risk = lq_loses_when_full(
                 &target->info.limits, lq_limits_of(&node->facts).at_least_once);
         }
-        if (source.is_delay || node->ttl >= 0) {
+        if (source.is_delay || node->ttl >= 0 || !lq_node_is_consumed(node)) {
             lq_array_add(&inflow->sources, &source, seen->arena);
-        } else if (source.is_at_risk &&
-                   (!live->counted || live->messages + live->consumers > 0)) {
+        } else if (source.is_at_risk) {
             inflow->rejecting = live->name;
         }
     }
@@ -208,6 +216,7 @@ static bool is_due(const struct lq_inflow *inflow,
                    const struct lq_counted_queue *source)
 {
     return source->is_at_risk && source->consumers == 0 &&
+           (source->is_delay || source->ttl_millis >= 0) &&
            (source->ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS ||
             (source->is_delay && inflow->own.consumers == 0));
 }
@@ -226,18 +235,27 @@ struct lq_amount lq_inflow_due(const struct lq_inflow *inflow)
     return sum;
 }
 
-const char *lq_inflow_uncounted(const struct lq_inflow *inflow)
+const char *lq_inflow_uncounted(const struct lq_inflow *inflow,
+                                struct lq_amount *most)
 {
+    const char *name = inflow->rejecting;
+
     for (size_t i = 0; i < inflow->sources.count; ++i) {
         const struct lq_counted_queue *const at =
             lq_array_at(&inflow->sources, i);
 
-        if (at->is_at_risk && (!at->ready.known || at->consumers > 0 ||
-                               (at->ready.value > 0 && !is_due(inflow, at)))) {
-            return at->name;
+        if (!at->is_at_risk) {
+            continue;
+        }
+        if (!at->ready.known || at->consumers > 0) {
+            name = at->name;
+        } else if (at->ready.value > 0 && !is_due(inflow, at)) {
+            name = at->name;
+            most->messages += at->ready.value;
+            most->bytes += at->ready.value * at->size.value;
         }
     }
-    return inflow->rejecting;
+    return name;
 }
 
 bool lq_inflow_lacks_sizes(const struct lq_target_queue *target)

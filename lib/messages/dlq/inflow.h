@@ -22,9 +22,9 @@ struct lq_counted_queue {
 
 struct lq_inflow {
     struct lq_counted_queue own; /* the destination */
-    /* struct lq_counted_queue: the queues whose messages expire into it */
+    /* struct lq_counted_queue: the queues whose messages may expire into it */
     struct lq_array sources;
-    /* A queue in use whose other dead letters are at risk; or NULL. */
+    /* A queue with consumers whose dead letters are at risk; or NULL. */
     const char *rejecting;
     bool is_blind; /* neither an entry nor the API shows the sources */
     bool exists;   /* some queue may dead-letter to the destination */
@@ -64,8 +64,12 @@ enum lq_status lq_inflow_measure(struct lq_session *session,
 /* What will expire into the destination, and must find room there. */
 struct lq_amount lq_inflow_due(const struct lq_inflow *inflow);
 
-/* Names a queue that may send more than lq_inflow_due() says; or NULL. */
-const char *lq_inflow_uncounted(const struct lq_inflow *inflow);
+/*
+ * Names a queue that may send more than lq_inflow_due() says; or NULL. Adds to
+ * `most` what such queues hold, if no consumer takes it.
+ */
+const char *lq_inflow_uncounted(const struct lq_inflow *inflow,
+                                struct lq_amount *most);
 
 /* Whether messages of unknown size may exceed the target's limit in bytes. */
 bool lq_inflow_lacks_sizes(const struct lq_target_queue *target);

@@ -286,19 +286,18 @@ static struct lq_amount demand_of(const struct lq_target_queue *target)
 static const char *because_of(const struct lq_dlq_job *job, uint64_t count,
                               const char *unit)
 {
-    return count == 0
-               ? ""
-               : lq_format(arena_of(job), "gets %s by dead-lettering, so it ",
-                           lq_counted(arena_of(job), count, unit));
+    return count == 0 ? ""
+                      : lq_format(arena_of(job),
+                                  "gets up to %s by dead-lettering, so it ",
+                                  lq_counted(arena_of(job), count, unit));
 }
 
 /* Returns how the messages exceed a limit, or NULL; `*fit` of them do fit. */
 static const char *find_excess(const struct lq_dlq_job *job,
                                const struct lq_target_queue *target,
-                               uint64_t *fit)
+                               struct lq_amount due, uint64_t *fit)
 {
     const struct lq_queue_limits *const limits = &target->info.limits;
-    const struct lq_amount due = lq_inflow_due(&target->inflow);
     const uint64_t taken = target->info.stats.ready + due.messages;
     const struct lq_count used = bytes_in(target);
     /* quorum queues may count the properties too */
@@ -332,12 +331,15 @@ static void check_room(struct lq_dlq_job *job,
     const struct lq_queue_limits *const limits = &target->info.limits;
     const bool replays = job->verb == LQ_VERB_REPLAY;
     uint64_t fit = 0;
-    const char *const excess = find_excess(job, target, &fit);
+    const struct lq_amount due = lq_inflow_due(&target->inflow);
+    const bool fits_alone =
+        !find_excess(job, target, (struct lq_amount){0}, &fit);
+    const char *const excess = find_excess(job, target, due, &fit);
 
     if (!excess) {
         return;
     }
-    if (limits->drops_head) {
+    if (limits->drops_head && !fits_alone) {
         REFUSE(job, limit_to(job, fit),
                "queue '%s' %s, and drops its oldest messages when full%s",
                target->queue, excess,
@@ -356,7 +358,7 @@ static void check_room(struct lq_dlq_job *job,
                "queue '%s' %s; '--wait-for-room' waits while it is full, "
                "'--limit' replays fewer",
                target->queue, excess);
-    } else if (!replays && lq_inflow_due(&target->inflow).messages > 0) {
+    } else if (!replays && due.messages > 0) {
         REFUSE(job, NULL,
                "queue '%s' %s: raise its limit, or consume some messages first",
                target->queue, excess);
@@ -368,7 +370,8 @@ static void warn_uncounted(const struct lq_dlq_job *job,
                            const struct lq_target_queue *target)
 {
     const struct lq_queue_limits *const limits = &target->info.limits;
-    const char *const source = lq_inflow_uncounted(&target->inflow);
+    struct lq_amount most = demand_of(target);
+    const char *const source = lq_inflow_uncounted(&target->inflow, &most);
     struct lq_diags *const diags = job->session.diags;
 
     if (lq_inflow_lacks_sizes(target)) {
@@ -378,7 +381,7 @@ static void warn_uncounted(const struct lq_dlq_job *job,
                    "statistics of the management API show them",
                    target->queue);
     }
-    if (lq_fits_quarters(demand_of(target), limits, 2)) {
+    if (lq_fits_quarters(most, limits, 2)) {
         return;
     }
     if (source) {
@@ -408,11 +411,16 @@ static void plan_throttle(const struct lq_dlq_job *job,
     if (!target->inflow.exists || !lq_is_bounded(limits)) {
         return;
     }
-    throttle->retry_millis = job->report->retry_millis;
-    throttle->first_due = lq_inflow_due(&target->inflow).messages;
+    throttle->retry_millis =
+        lq_min(job->report->retry_millis, LQ_EXPIRY_HORIZON_MILLIS);
+    throttle->other_due = lq_inflow_due(&target->inflow).messages;
+    throttle->fits_whole = lq_fits_quarters(demand_of(target), limits, 4);
     throttle->may_wait = job->options.wait_for_room;
+    /* without a consumer, waiting would keep a run that fits from ending */
     throttle->waits =
-        throttle->may_wait && !lq_fits_quarters(demand_of(target), limits, 4);
+        throttle->may_wait &&
+        !lq_fits_quarters(demand_of(target), limits,
+                          target->info.stats.consumers > 0 ? 3 : 4);
     throttle->is_on = throttle->may_wait || (target->inflow.sources.count > 0 &&
                                              lq_loses_when_full(limits, false));
 }

@@ -454,10 +454,13 @@ static void count_key(const struct lq_targets *targets,
                       const struct lq_letter *letter, const char *key)
 {
     const char *const unroutable = find_unroutable(targets, target, key);
+    size_t length = 0;
 
     if (letter->origin.has_route) {
         target->rekeyed += !lq_bytes_are(letter->origin.routing_key, key);
-    } else if (letter->event_id.length > 0) {
+    } else if (letter->event_id.length > 0 &&
+               lq_name_ends(targets->source, LQ_DEAD_LETTER_QUEUE_SUFFIX,
+                            &length)) {
         target->keyless += !target->entry_key;
     } else {
         target->rekeyed += !lq_bytes_are(letter->message.routing_key, key);

@@ -10,6 +10,8 @@
 
 /* A run pauses for a new count when the last count is so old. */
 #define OLD_COUNT_MILLIS 3000
+/* A backlog that consumers do not reduce in this time may never get smaller. */
+#define STEADY_MILLIS 15000
 
 static bool is_within(uint64_t value, uint64_t limit, unsigned quarters)
 {
@@ -36,31 +38,31 @@ bool lq_throttle_has_room(struct lq_target_queue *target, uint64_t bytes,
     const bool fits = (throttle->due.messages == 0 && !limits->drops_head) ||
                       lq_fits_quarters(all, limits, 4);
 
-    /* without a consumer, waiting would keep a run that fits from ending */
-    throttle->waits |= throttle->may_wait && target->inflow.own.consumers > 0 &&
-                       !lq_fits_quarters(all, limits, 3);
     if (!throttle->waits) {
         return fits;
     }
     if (lq_fits_quarters(ready, limits, 2) &&
         lq_fits_quarters(all, limits, 3)) {
         throttle->waits_since = 0;
+        /* more retries than now may be the run's own failures */
+        throttle->other_due =
+            lq_min(throttle->other_due, throttle->due.messages);
         return true;
     }
     if (throttle->waits_since == 0) {
         throttle->waits_since = now;
     }
-    if (throttle->used.messages > 0) {
-        return false;
-    }
-    /* One message at a time, unless the run's failures may be adding up. */
-    if (fits && throttle->due.messages <= throttle->first_due) {
-        throttle->waits_since = 0;
+    const uint64_t waited =
+        target->inflow.own.consumers > 0 ? now - throttle->waits_since : 0;
+
+    if (waited > STEADY_MILLIS &&
+        lq_fits_quarters(all, limits, throttle->fits_whole ? 4 : 3)) {
         return true;
     }
-    /* Retries that outlast all delays are steady traffic, which never ends. */
-    return target->inflow.own.consumers > 0 &&
-           now - throttle->waits_since > throttle->retry_millis;
+    /* Retries that outlast the delays are steady traffic, which never ends. */
+    return throttle->used.messages == 0 &&
+           throttle->due.messages <= throttle->other_due &&
+           (fits || waited > throttle->retry_millis);
 }
 
 /* Estimates the bytes of the ready messages, which AMQP does not report. */

@@ -10,8 +10,9 @@ struct lq_throttle {
     bool is_on;
     bool may_wait; /* instead of stopping when the retries would not fit */
     bool waits;    /* already well below the destination's limits */
-    uint64_t retry_millis; /* in which a message passes all delay queues */
-    uint64_t first_due;    /* messages of lq_inflow_due() */
+    uint64_t retry_millis; /* within which the first retries are back */
+    uint64_t other_due; /* messages of lq_inflow_due() that are not the run's */
+    bool fits_whole;    /* the whole run had room at first */
     /* Private. */
     struct lq_amount used; /* at the last count, and published since */
     struct lq_amount due;  /* at the last count */
@@ -19,7 +20,7 @@ struct lq_throttle {
     uint64_t largest;      /* of `sent`, in bytes */
     uint64_t counted_at;
     uint64_t measured_at;
-    uint64_t waits_since; /* 0: the last message had room */
+    uint64_t waits_since; /* 0: the queue is well below its limits */
     bool has_sent;        /* since the last count */
     bool has_told;        /* the user, that the run waits */
 };

@@ -13,7 +13,7 @@ static const struct row {
     const char *name;
     uint64_t ready;
     uint64_t due;
-    uint64_t first_due;
+    uint64_t other_due;
     uint64_t consumers;
     uint64_t waited_millis;
     bool may_wait;
@@ -30,8 +30,11 @@ static const struct row {
     {"no second message", 1, 90, 90, 1, RETRY_MILLIS + 1, true, false},
     {"retries that add up", 0, 75, 10, 1, RETRY_MILLIS, true, false},
     {"retries that need all room", 0, 100, 100, 1, 0, true, false},
-    {"steady retries", 0, 500, 10, 1, RETRY_MILLIS + 1, true, true},
-    {"the same without a consumer", 0, 500, 10, 0, RETRY_MILLIS + 1, true,
+    {"the run's own failures, however long", 0, 75, 0, 1, 999999, true, false},
+    {"a steady backlog", 65, 0, 0, 1, 16000, true, true},
+    {"a steady backlog of three quarters", 75, 0, 0, 1, 16000, true, false},
+    {"steady retries", 0, 500, 500, 1, RETRY_MILLIS + 1, true, true},
+    {"the same without a consumer", 0, 500, 500, 0, RETRY_MILLIS + 1, true,
      false},
 };
 
@@ -45,7 +48,7 @@ static void check_rows(struct lq_queue_limits limits)
             .throttle = {.may_wait = row->may_wait,
                          .waits = row->may_wait,
                          .retry_millis = RETRY_MILLIS,
-                         .first_due = row->first_due,
+                         .other_due = row->other_due,
                          .used = {row->ready, 10 * row->ready},
                          .due = {row->due, 10 * row->due}}};
 
