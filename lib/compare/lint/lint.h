@@ -174,9 +174,9 @@ struct lq_lint_settings {
     size_t remark_count;
     /* [broker] and the environments, which remarks may be about; or NULL */
     const struct lq_broker_settings *broker;
-    struct lq_array shared_keys;        /* struct lq_shared_key, on a broker */
-    const struct lq_live *live;         /* a broker, or all files; or NULL */
-    const struct lq_diff *diff;         /* its diff, by entry; or NULL */
+    struct lq_array shared_keys; /* struct lq_shared_key, on a broker */
+    const struct lq_live *live; /* a broker, or all files; or NULL */
+    const struct lq_diff *diff; /* its diff, by entry; or NULL */
     const struct lq_policies *policies; /* of all files, if `diff` has each
                                            winner of a tie; else NULL */
     const bool *chosen; /* for each entry whether to report what is about it;
@@ -192,12 +192,12 @@ struct lq_lint_finding {
     enum lq_lint_code code;
     enum lilyq_severity severity; /* the rule's, unless the harm is more or less
                                      certain than usual */
-    struct lq_place place;        /* a key's own line, else the entry's */
+    struct lq_place place;            /* a key's own line, else the entry's */
     const struct lq_logical *logical; /* that it belongs to, or NULL */
     const struct lq_logical *other;   /* that it harms as well, or NULL */
-    const char *queue;  /* that it is about, in a report on a graph; or NULL */
+    const char *queue; /* that it is about, in a report on a graph; or NULL */
     const char *member; /* the queue of `logical` that it names; or NULL */
-    const char *group;  /* the name of that entry or queue; or NULL */
+    const char *group; /* the name of that entry or queue; or NULL */
     enum lq_entry_field field; /* LQ_FIELD_COUNT: no single field */
     const char *text;          /* one sentence, no full stop */
     const char *advice;        /* likewise */
