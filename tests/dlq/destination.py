@@ -204,7 +204,7 @@ def sees_a_canary_in_the_dead_letter_queue_of_its_entry(shop):
 
 
 def uses_the_key_of_the_entry(shop):
-    def replayed_route(says=""):
+    def replayed_key(says=""):
         put_events(shop, 1)
         shop.run(f"{REPLAY} --dlq {DLQ}", says=says)
         (method, _, _), = shop.take("jobs")
@@ -212,23 +212,23 @@ def uses_the_key_of_the_entry(shop):
         return method.routing_key
 
     deploy(shop)
-    assert replayed_route() == "job.v1"
+    assert replayed_key() == "job.v1"
     (shop.directory / "lilyq.ini").unlink()
     if shop.managed:
-        assert replayed_route() == "job.v1"
+        assert replayed_key() == "job.v1"
     else:
-        assert replayed_route("the routing key of 1 message for queue 'jobs' is unknown") == "jobs"
+        assert replayed_key("the routing key of 1 message for queue 'jobs' is unknown") == "jobs"
 
 
-def keeps_the_key_of_a_subscription(shop):
+def says_that_a_recorded_key_changes(shop):
     deploy(shop)
     shop.channel.queue_bind("jobs", "events", "paid.#")
-    for exchange, key, replayed in ("events", "paid.eu", "paid.eu"), ("", "jobs", "job.v1"):
+    for exchange, key in ("events", "paid.eu"), ("", "jobs"):
         shop.channel.basic_publish(exchange, key, "")
         shop.reject("jobs")
         shop.wait_for(1, DLQ)
-        shop.run(f"{REPLAY} --dlq {DLQ}")
-        assert [method.routing_key for method, _, _ in shop.take("jobs")] == [replayed]
+        shop.run(f"{REPLAY} --dlq {DLQ}", says="(1 with another routing key)")
+        assert [method.routing_key for method, _, _ in shop.take("jobs")] == ["job.v1"]
 
 
 def warns_of_what_lily_would_refuse(shop):
@@ -269,7 +269,7 @@ CASES = {
     waits_well_below_the_bound: BOTH,
     sees_a_canary_in_the_dead_letter_queue_of_its_entry: BOTH,
     uses_the_key_of_the_entry: BOTH,
-    keeps_the_key_of_a_subscription: BOTH,
+    says_that_a_recorded_key_changes: BOTH,
     warns_of_what_lily_would_refuse: AMQP,
     warns_of_celery_tasks_past_their_deadline: AMQP,
 }

@@ -77,8 +77,12 @@ observe lint-all lint -o json --all-queues --fail-on note "$management"
 observe list-all dlq list -o json --all-queues --scan 6 "$management"
 observe show-named dlq show -o json --dlq orders.dlq.v2 "$management"
 observe show-grouped dlq show -o json --group-by reason orders
+# With a second queue on the entry's route, the replay needs an exchange of its own.
+declare_queue neighbour '{"durable":true}'
+api POST "bindings/$vhost/e/orders/q/neighbour" '{"routing_key":"orders"}'
 observe replay-named dlq replay -n -o json --dlq orders.dlq.v2 --to-queue orders \
     --allow-no-consumer "$management"
+api DELETE "queues/$vhost/neighbour"
 observe save-selection dlq discard -n -o json --limit 1 --save-selection chosen orders
 observe selection dlq discard -o json --selection chosen orders
 observe_tool mcp-queues list_dead_letters '{}'

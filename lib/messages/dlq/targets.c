@@ -389,22 +389,10 @@ static const char *choose_key(struct lq_targets *targets,
 }
 
 /*
- * Whether a message gets the exchange and the key of its target's entry. It
- * keeps a route by which it has reached that queue, if Lily accepts the route.
- */
-static bool takes_entry_route(const struct lq_target_queue *target,
-                              const struct lq_origin *origin)
-{
-    return target->entry_key &&
-           (origin->exchange.length == 0 || origin->routing_key.length == 0 ||
-            (origin->frameworks == 0 &&
-             !lq_bytes_are(origin->work.queue, target->queue)));
-}
-
-/*
  * Prefers the original exchange, then the default, then the replay exchange.
  * The first two must reach the target alone. Without permission for any of
  * them, the message goes to the default exchange under the target's name.
+ * An entry's exchange and key take the place of the original ones.
  */
 static enum lq_status find_route(struct lq_targets *targets,
                                  struct lq_target_queue *target,
@@ -419,7 +407,7 @@ static enum lq_status find_route(struct lq_targets *targets,
 
     route->queue = target->queue;
     route->key = choose_key(targets, target, letter);
-    if (takes_entry_route(target, origin)) {
+    if (target->entry_key) {
         route->key = target->entry_key;
         status = try_exchange(targets, target->entry_exchange, route, &found);
     } else if (origin->exchange.length > 0) {
