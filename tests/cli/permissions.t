@@ -40,7 +40,7 @@ wanted() {
                          - $known))
         | .operator |= (
             (.configure + .write + .read) as $known
-            | .write += ($hand_on.read - $known))
+            | .write += ([$plan.queues[].name] - $known))
         | to_entries[] | .key as $role | .value | to_entries[]
         | .key as $access | .value | unique[] | "\($role) \($access) \(.)"'
 }

@@ -14,6 +14,7 @@ For lists of cases:
     fixture        a virtual host with a plan and numbered messages, and run_cases() for it
     migrations     builds definitions files, and runs or interrupts `migrate` on them
     shop           a topology without an entry file for `dlq`, and run_cases() for it
+    worker         a consumer in a thread of the test
     mcp_client     a client of `lilyq mcp` for a shop
     workloads      runs for any number of queues, which tests count and benchmarks time
 
