@@ -7,7 +7,9 @@
 #define UNKNOWN_DELAY_MILLIS 30000 /* where each message has its own TTL */
 /* For the deliveries that consumers hold, where no API counts them. */
 #define UNSEEN_HANDLING_MILLIS 10000
-/* Awaited at most beyond the attempts that the topology suggests. */
+/* Consumers that hold more than before for so long just have more to do. */
+#define HANGING_MILLIS 65000
+/* Awaited at most beyond one attempt for each delay queue, without an entry. */
 #define FURTHER_ATTEMPTS 10
 
 struct lq_delayed lq_delayed_in(const struct lq_inflow *inflow)
@@ -79,16 +81,16 @@ static bool is_handled(const struct lq_attempts *attempts,
      */
     const bool holds_others =
         unacked == before &&
+        now - attempts->changed_at >= UNSEEN_HANDLING_MILLIS &&
         (counts->ahead == 0 || counts->most_unacked > before);
 
     if (inflow->own.ready.value == 0) {
         /* two counts: a message may have been on its way to a delay queue */
-        if ((unacked == 0 || holds_others) &&
-            attempts->last.unacked.value == unacked) {
+        if (holds_others || unacked + attempts->last.unacked.value == 0) {
             return true;
         }
         /* other messages overtake a canary whose handlers hang */
-        if (attempts->unacked_before.known &&
+        if (attempts->unacked_before.known && millis < HANGING_MILLIS &&
             unacked > before + attempts->canaries / 2) {
             return false;
         }
@@ -111,7 +113,8 @@ static bool has_no_retry_left(const struct lq_attempts *attempts,
         return true;
     }
     /* the number of attempts is a guess, or their length is */
-    return attempts->finished > retries + FURTHER_ATTEMPTS ||
+    return attempts->finished >
+               retries + (logical ? retries + 1 : FURTHER_ATTEMPTS) ||
            (attempts->delayed_before > 0 &&
             delayed->messages.value <= attempts->delayed_before);
 }
@@ -158,6 +161,9 @@ void lq_attempts_update(struct lq_attempts *attempts,
         *counts = (struct lq_attempt_counts){.ahead = own->ready.value};
         attempts->phase = LQ_ATTEMPT_READY;
         attempts->last = *inflow;
+        attempts->changed_at = now;
+    } else if (inflow->unacked.value != attempts->last.unacked.value) {
+        attempts->changed_at = now;
     }
     const uint64_t settled = count_settled(attempts, inflow);
 

@@ -44,6 +44,7 @@ struct lq_attempts {
     size_t finished; /* attempts */
     uint64_t until;  /* the end of the delay, in milliseconds */
     uint64_t delivered_at;
+    uint64_t changed_at; /* of the number of unacknowledged messages */
     struct lq_attempt_counts counts;
     struct lq_inflow last; /* of the last update; not for its sources */
 };
@@ -54,7 +55,7 @@ struct lq_delayed {
     struct lq_count messages;
     uint64_t millis; /* the longest delay that one of the messages may have */
     uint64_t total_millis; /* of all the queues, empty or not */
-    bool is_brief;   /* a message can pass a queue between two counts */
+    bool is_brief;         /* a message can pass a queue between two counts */
 };
 
 struct lq_delayed lq_delayed_in(const struct lq_inflow *inflow);
