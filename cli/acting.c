@@ -508,8 +508,8 @@ static void suggest_resume(struct invocation *invocation, const char *queue,
             lq_format(arena, "--resume %s", lq_shell_quoted(arena, journal)));
     }
     remedy_suggest(invocation,
-                   "to go on with a new canary once the consumers have caught "
-                   "up, or with '--canary-wait' added to wait a fixed time",
+                   "to go on once the consumers have caught up (add "
+                   "'--canary-wait DURATION' to wait a fixed time instead)",
                    added, queue);
 }
 

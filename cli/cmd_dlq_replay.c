@@ -93,6 +93,7 @@ static enum exit_code configure(struct invocation *invocation)
         !options_agree(invocation, &option_dlq, &fan_out_option) ||
         !option_duration(invocation, &canary_wait_option, 1, &millis) ||
         (!option_text(invocation, &canary_option) &&
+         !option_named(invocation, "selection") &&
          !option_absent(invocation, &canary_wait_option, "needs '--canary'"))) {
         return EXIT_INVALID;
     }

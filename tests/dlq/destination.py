@@ -11,7 +11,7 @@ import uuid
 
 import pika
 
-from harness import broker
+from harness import broker, relay
 from harness.shop import AMQP, API, BOTH, run_cases, validate
 from harness.worker import working
 
@@ -46,7 +46,11 @@ def finish(process, status):
 
 
 def await_notice(process, text):
-    assert any(text in line for line in process.stderr), f"lilyq has not said: {text}"
+    messages = ""
+    while text not in messages:
+        line = process.stderr.readline()
+        assert line, messages
+        messages += line
 
 
 def counts_the_retries_of_an_entry(shop):
@@ -80,6 +84,47 @@ def counts_the_bytes_of_retries(shop):
     put_events(shop, 3, BUCKET, "x" * 100)
     shop.run(f"{REPLAY} jobs", 4, "up to 300 bytes by dead-lettering, so it has no room for 800")
     shop.run(f"{REPLAY} jobs --limit 7", says="" if shop.managed else "cannot count the bytes")
+
+
+def takes_no_backlog_for_as_large_as_a_small_replay(shop):
+    deploy(shop, messages=1000, size=100000)
+    put_events(shop, 1, body="x" * 900)
+    shop.put(120, "jobs")
+    shop.put(1, BUCKET)
+    shop.run(f"{REPLAY} jobs --wait-for-room", says="its room is an estimate")
+
+
+def waits_by_the_measured_size_of_a_backlog(shop):
+    deploy(shop, size=10000)
+    put_events(shop, 10, body="x" * 1000)
+    shop.put(30, "jobs")
+    path = f"queues/{shop.vhost.name}/jobs"
+    broker.wait_until(lambda: broker.api("GET", path).get("message_bytes") == 120,
+                      "the statistics show the backlog")
+    with shop.start(f"{REPLAY} jobs --wait-for-room") as process:
+        await_notice(process, "waiting to leave room")
+        assert shop.counts("jobs") == [34]
+
+        def renew(channel, _properties, body):
+            time.sleep(0.02)
+            if body == b"same":
+                channel.basic_publish("", "jobs", body)
+
+        with working(shop.vhost, "jobs", renew, prefetch=1):
+            finish(process, 0)
+
+
+def leaves_a_quarter_to_publishers_although_all_would_fit(shop):
+    deploy(shop, messages=20)
+    put_events(shop, 19)
+    may_work = threading.Event()
+    with working(shop.vhost, "jobs", lambda *_: may_work.wait(broker.PATIENCE), prefetch=1), \
+            shop.start(f"{REPLAY} jobs --wait-for-room") as process:
+        shop.wait_for(15, "jobs")
+        process.terminate()
+        messages = finish(process, 5)
+        may_work.set()
+    assert "replayed 16 of 19" in messages, messages
 
 
 def fills_a_quorum_queue_which_drops_no_retry(shop):
@@ -162,6 +207,29 @@ def stops_an_untried_canary_with_a_command_that_goes_on(shop):
         shop.run(messages.splitlines()[-1].split(maxsplit=1)[1])
         broker.wait_until(lambda: len(bodies) == 5, "all are handled")
     assert shop.counts(DLQ) == [1]
+
+
+def waits_out_an_outage_of_the_management_api(shop):
+    shop.put(3)
+    is_down = threading.Event()
+
+    def refuse(_data):
+        if is_down.is_set():
+            raise ConnectionResetError
+
+    with relay.Relay(broker.setting("API_PORT"), relay.Watch, refuse) as proxy, \
+            working(shop.vhost, "mail", lambda *_: is_down.set()), \
+            shop.start(f"{REPLAY} --dlq dead --to-queue mail --canary 1 --allow-unroutable "
+                       f"--management-url http://{broker.HOST}:{proxy.port}") as process:
+        await_notice(process, "queue 'mail' cannot be counted")
+        is_down.clear()
+        assert "replayed 3 messages" in finish(process, 0)
+
+
+def takes_a_fixed_wait_for_the_canary_of_a_selection(shop):
+    shop.put(3)
+    shop.replay("-n --to-queue mail --canary 1 --save-selection saved", 3)
+    shop.replay("--selection saved --canary-wait 1s", says="waiting 1 s")
 
 
 def waits_for_a_canary_that_fails_slowly(shop):
@@ -259,6 +327,11 @@ CASES = {
     passes_a_canary_in_queues_that_are_never_empty: API,
     waits_for_a_canary_that_fails_slowly: API,
     stops_for_retries_that_come_during_the_run: AMQP,
+    leaves_a_quarter_to_publishers_although_all_would_fit: AMQP,
+    takes_no_backlog_for_as_large_as_a_small_replay: AMQP,
+    waits_by_the_measured_size_of_a_backlog: API,
+    takes_a_fixed_wait_for_the_canary_of_a_selection: AMQP,
+    waits_out_an_outage_of_the_management_api: API,
     counts_the_retries_of_an_entry: BOTH,
     works_without_a_permission_on_the_buckets: BOTH,
     counts_the_bytes_of_retries: BOTH,

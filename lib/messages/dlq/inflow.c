@@ -120,6 +120,15 @@ static void take_answer(struct lq_counted_queue *queue,
     }
 }
 
+/* Drops the errors of the management API, without which a run can go on. */
+static enum lq_status tolerate(struct lq_session *session,
+                               const struct lq_diags *before,
+                               enum lq_status status)
+{
+    lq_diags_rewind(session->diags, before);
+    return status == LQ_NOMEM ? status : LQ_OK;
+}
+
 enum lq_status lq_inflow_count(struct lq_session *session,
                                struct lq_inflow *inflow, bool wants_unacked)
 {
@@ -150,8 +159,12 @@ enum lq_status lq_inflow_count(struct lq_session *session,
         wants_totals |= queue_at(inflow, i)->is_denied;
     }
     if (status == LQ_OK && wants_totals && session->management) {
+        const struct lq_diags before = *session->diags;
+
         status = lq_totals_read(session->management, session->connection.vhost,
                                 session->diags, &totals);
+        inflow->own.ready.known &= status == LQ_OK || !wants_unacked;
+        status = tolerate(session, &before, status);
     }
     for (size_t i = 0; i < count; ++i) {
         struct lq_counted_queue *const queue = queue_at(inflow, i);
@@ -189,6 +202,7 @@ enum lq_status lq_inflow_measure(struct lq_session *session,
         return LQ_OK;
     }
     lq_scratch_enter(&scratch, session);
+    const struct lq_diags before = *session->diags;
     for (size_t i = 0; i <= inflow->sources.count && status == LQ_OK; ++i) {
         struct lq_counted_queue *const queue = queue_at(inflow, i);
 
@@ -205,7 +219,7 @@ enum lq_status lq_inflow_measure(struct lq_session *session,
                           lq_message_total(report, "ack") +
                               lq_message_total(report, "deliver_no_ack") +
                               lq_message_total(report, "get_no_ack")};
-    return lq_scratch_leave(&scratch, status);
+    return lq_scratch_leave(&scratch, tolerate(session, &before, status));
 }
 
 /*
@@ -258,14 +272,22 @@ const char *lq_inflow_uncounted(const struct lq_inflow *inflow,
     return name;
 }
 
+struct lq_amount lq_inflow_demand(const struct lq_target_queue *target)
+{
+    const struct lq_amount due = lq_inflow_due(&target->inflow);
+    const uint64_t ready = target->info.stats.ready;
+
+    return (struct lq_amount){ready + due.messages + target->messages,
+                              ready * target->inflow.own.size.value +
+                                  due.bytes + target->body_bytes};
+}
+
 bool lq_inflow_lacks_sizes(const struct lq_target_queue *target)
 {
     const struct lq_inflow *const inflow = &target->inflow;
     const struct lq_counted_queue *const sources = inflow->sources.items;
     const struct lq_counted_queue *const own = &inflow->own;
-    const struct lq_amount due = lq_inflow_due(inflow);
-    const uint64_t estimate =
-        own->ready.value * own->size.value + due.bytes + target->body_bytes;
+    const uint64_t estimate = lq_inflow_demand(target).bytes;
     const uint64_t largest =
         target->logical ? target->logical->entry->max_message_size_bytes
                         : LARGE_MESSAGE_BYTES;
@@ -276,7 +298,7 @@ bool lq_inflow_lacks_sizes(const struct lq_target_queue *target)
             unsized += sources[i].ready.value;
         }
     }
-    return due.messages > 0 && unsized > 0 &&
+    return lq_inflow_due(inflow).messages > 0 && unsized > 0 &&
            estimate + unsized * largest > target->info.limits.bytes;
 }
 
@@ -295,8 +317,11 @@ enum lq_status lq_inflow_open(struct lq_session *session,
     for (size_t i = 0; i <= inflow->sources.count; ++i) {
         struct lq_counted_queue *const queue = queue_at(inflow, i);
 
-        /* without statistics, the run's own messages are the only sample */
-        queue->size.value = target->body_bytes / lq_max(target->messages, 1);
+        /* Without statistics, the run's own messages are the only sample. It
+           must not hold up a run that takes next to none of the room. */
+        if (target->body_bytes > target->info.limits.bytes / 100) {
+            queue->size.value = target->body_bytes / target->messages;
+        }
         if (queue->node) {
             take_size(queue, queue->node->queue->messages,
                       queue->node->queue->bytes);
@@ -304,7 +329,8 @@ enum lq_status lq_inflow_open(struct lq_session *session,
     }
     /* not lq_poll_next(), whose pause would take the consumer's deliveries */
     while (status == LQ_OK && session->management && target->body_bytes > 0 &&
-           lq_inflow_lacks_sizes(target) && lq_now_millis() < until) {
+           !lq_session_is_cancelled(session) && lq_inflow_lacks_sizes(target) &&
+           lq_now_millis() < until) {
         lq_sleep(LQ_SLOW_POLL_MILLIS);
         lq_consumer_heartbeat(session->consumer);
         status = lq_inflow_count(session, inflow, false);

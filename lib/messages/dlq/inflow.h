@@ -51,7 +51,8 @@ enum lq_status lq_inflow_open(struct lq_session *session,
 
 /*
  * Counts the ready messages again, and `unacked` too if `wants_unacked`. A
- * queue that the broker does not show is no failure: its count is unknown.
+ * queue that the broker does not show is no failure, and nor is a failed
+ * request to the management API: the counts are then unknown.
  */
 enum lq_status lq_inflow_count(struct lq_session *session,
                                struct lq_inflow *inflow,
@@ -70,6 +71,9 @@ struct lq_amount lq_inflow_due(const struct lq_inflow *inflow);
  */
 const char *lq_inflow_uncounted(const struct lq_inflow *inflow,
                                 struct lq_amount *most);
+
+/* What a target will hold after the run if no consumer takes a message. */
+struct lq_amount lq_inflow_demand(const struct lq_target_queue *target);
 
 /* Whether messages of unknown size may exceed the target's limit in bytes. */
 bool lq_inflow_lacks_sizes(const struct lq_target_queue *target);

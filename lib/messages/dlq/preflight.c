@@ -271,18 +271,7 @@ static struct lq_count bytes_in(const struct lq_target_queue *target)
                         counted ? live->bytes : 0);
 }
 
-/* What a target will hold if no consumer takes a message. */
-static struct lq_amount demand_of(const struct lq_target_queue *target)
-{
-    const struct lq_amount due = lq_inflow_due(&target->inflow);
-    const uint64_t ready = target->info.stats.ready;
-
-    return (struct lq_amount){ready + due.messages + target->messages,
-                              ready * target->inflow.own.size.value +
-                                  due.bytes + target->body_bytes};
-}
-
-/* The start of an excess that `count` messages or bytes are a part of. */
+/* Says what a target gets by dead-lettering, before its lack of room; or "". */
 static const char *because_of(const struct lq_dlq_job *job, uint64_t count,
                               const char *unit)
 {
@@ -314,7 +303,7 @@ static const char *find_excess(const struct lq_dlq_job *job,
                          counted(job, *fit), target->messages);
     }
     if (used.value + due.bytes + bytes > limits->bytes ||
-        (due.messages > 0 && demand_of(target).bytes > limits->bytes)) {
+        (due.messages > 0 && lq_inflow_demand(target).bytes > limits->bytes)) {
         return lq_format(arena_of(job),
                          "%shas no room for %" PRIu64 " more bytes",
                          because_of(job, due.bytes, "byte"), bytes);
@@ -370,7 +359,7 @@ static void warn_uncounted(const struct lq_dlq_job *job,
                            const struct lq_target_queue *target)
 {
     const struct lq_queue_limits *const limits = &target->info.limits;
-    struct lq_amount most = demand_of(target);
+    struct lq_amount most = lq_inflow_demand(target);
     const char *const source = lq_inflow_uncounted(&target->inflow, &most);
     struct lq_diags *const diags = job->session.diags;
 
@@ -407,6 +396,9 @@ static void plan_throttle(const struct lq_dlq_job *job,
 {
     const struct lq_queue_limits *const limits = &target->info.limits;
     struct lq_throttle *const throttle = &target->throttle;
+    const struct lq_amount demand = lq_inflow_demand(target);
+    const struct lq_amount others = {demand.messages - target->messages,
+                                     demand.bytes - target->body_bytes};
 
     if (!target->inflow.exists || !lq_is_bounded(limits)) {
         return;
@@ -414,12 +406,13 @@ static void plan_throttle(const struct lq_dlq_job *job,
     throttle->retry_millis =
         lq_min(job->report->retry_millis, LQ_EXPIRY_HORIZON_MILLIS);
     throttle->other_due = lq_inflow_due(&target->inflow).messages;
-    throttle->fits_whole = lq_fits_quarters(demand_of(target), limits, 4);
+    throttle->may_fill = lq_fits_quarters(demand, limits, 4) &&
+                         !lq_fits_quarters(others, limits, 3);
     throttle->may_wait = job->options.wait_for_room;
     /* without a consumer, waiting would keep a run that fits from ending */
     throttle->waits =
         throttle->may_wait &&
-        !lq_fits_quarters(demand_of(target), limits,
+        !lq_fits_quarters(demand, limits,
                           target->info.stats.consumers > 0 ? 3 : 4);
     throttle->is_on = throttle->may_wait || (target->inflow.sources.count > 0 &&
                                              lq_loses_when_full(limits, false));

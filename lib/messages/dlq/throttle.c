@@ -5,6 +5,7 @@
 #include "core/base/text.h"
 #include "messages/dlq/targets.h"
 #include "messages/transfer/poll.h"
+#include "messages/transfer/room.h"
 
 #include <inttypes.h>
 
@@ -56,7 +57,7 @@ bool lq_throttle_has_room(struct lq_target_queue *target, uint64_t bytes,
         target->inflow.own.consumers > 0 ? now - throttle->waits_since : 0;
 
     if (waited > STEADY_MILLIS &&
-        lq_fits_quarters(all, limits, throttle->fits_whole ? 4 : 3)) {
+        lq_fits_quarters(all, limits, throttle->may_fill ? 4 : 3)) {
         return true;
     }
     /* Retries that outlast the delays are steady traffic, which never ends. */
@@ -81,7 +82,9 @@ static uint64_t ready_bytes(const struct lq_target_queue *target)
     }
     /* where too high an estimate only slows the run, take the highest */
     for (size_t i = 0; i < inflow->sources.count; ++i) {
-        bytes = lq_max(bytes, ready * sources[i].size.value);
+        if (sources[i].size.known) {
+            bytes = lq_max(bytes, ready * sources[i].size.value);
+        }
     }
     return lq_max(bytes, ready * inflow->own.size.value);
 }
@@ -108,8 +111,11 @@ static enum lq_status recount(struct lq_session *session,
         throttle->used =
             (struct lq_amount){inflow->own.ready.value, ready_bytes(target)};
     }
-    if (throttle->used.messages == 0) {
-        throttle->sent = throttle->used;
+    /* the messages have left, or the statistics include them by now */
+    if (throttle->used.messages == 0 ||
+        (inflow->own.size.known && inflow->acked.known &&
+         throttle->measured_at > throttle->sent_at + LQ_STATISTICS_MILLIS)) {
+        throttle->sent = (struct lq_amount){0};
         throttle->largest = 0;
     }
     return status;
@@ -171,6 +177,7 @@ enum lq_status lq_throttle_ask(struct lq_session *session,
         throttle->used.bytes += bytes;
         throttle->sent.bytes += bytes;
         throttle->largest = lq_max(throttle->largest, bytes);
+        throttle->sent_at = now;
         throttle->has_sent = true;
         *out = LQ_ROOM_TAKEN;
     }

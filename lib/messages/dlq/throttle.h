@@ -12,14 +12,15 @@ struct lq_throttle {
     bool waits;    /* already well below the destination's limits */
     uint64_t retry_millis; /* within which the first retries are back */
     uint64_t other_due; /* messages of lq_inflow_due() that are not the run's */
-    bool fits_whole;    /* the whole run had room at first */
+    bool may_fill; /* the queue was nearly full at first, but the run fitted */
     /* Private. */
     struct lq_amount used; /* at the last count, and published since */
     struct lq_amount due;  /* at the last count */
-    struct lq_amount sent; /* since the destination was last seen empty */
+    struct lq_amount sent; /* that the queue may hold, and statistics lack */
     uint64_t largest;      /* of `sent`, in bytes */
     uint64_t counted_at;
     uint64_t measured_at;
+    uint64_t sent_at;
     uint64_t waits_since; /* 0: the queue is well below its limits */
     bool has_sent;        /* since the last count */
     bool has_told;        /* the user, that the run waits */
