@@ -207,6 +207,13 @@ bool lq_policy_federates(const struct lq_live_policy *policy)
     return false;
 }
 
+bool lq_policy_key_is_for(const char *key, enum lq_target target)
+{
+    return lq_has_prefix(key, "federation-upstream") ||
+           lq_str_equal(key, "alternate-exchange") ==
+               (target == LQ_TARGET_EXCHANGE);
+}
+
 const char *lq_unsupported_keys(const struct lq_live_policy *policy,
                                 enum lq_target target, struct lq_version broker,
                                 struct lq_arena *arena)

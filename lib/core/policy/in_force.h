@@ -90,6 +90,9 @@ const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,
 /* Whether a policy, which may be NULL, has a key that names upstreams. */
 bool lq_policy_federates(const struct lq_live_policy *policy);
 
+/* Whether a policy key is for exchanges, or for queues, as `target` is. */
+bool lq_policy_key_is_for(const char *key, enum lq_target target);
+
 /*
  * The keys for which a type of queue ignores the whole of a policy, such as
  * "ha-mode, queue-mode"; "" if there are none.

@@ -45,14 +45,6 @@ struct lq_in_force lq_policies_find_reported(const struct lq_policies *policies,
     return found;
 }
 
-/* A policy for both may have keys for queues and keys for exchanges. */
-static bool is_key_for(const char *key, enum lq_target target)
-{
-    return lq_has_prefix(key, "federation-upstream") ||
-           lq_str_equal(key, "alternate-exchange") ==
-               (target == LQ_TARGET_EXCHANGE);
-}
-
 /* Whether `wanted` would put a value in force that the object does not have. */
 static bool lacks_setting(const struct lq_queue_facts *actual,
                           const struct lq_live_policy *wanted,
@@ -69,7 +61,8 @@ static bool lacks_setting(const struct lq_queue_facts *actual,
         const struct lq_setting meant = lq_setting_of(&expected, argument);
         const struct lq_setting found = lq_setting_of(actual, argument);
 
-        if (!is_key_for(key, actual->target) || meant.policy != wanted ||
+        if (!lq_policy_key_is_for(key, actual->target) ||
+            meant.policy != wanted ||
             (meant.number >= 0 && meant.number == found.number)) {
             continue;
         }
