@@ -194,8 +194,8 @@ static const char *unseen_detail(const struct lq_finding *finding,
     }
     if (finding->code == LQ_POLICY_TIED) {
         return lq_format(arena,
-                         "%s '%s' has the same priority as the one in force",
-                         kind, policy);
+                         "%s '%s' ties with another, and may be in force", kind,
+                         policy);
     }
     if (finding->resource == LQ_VHOST && !finding->field) {
         return "what exists beyond the plan is not shown";

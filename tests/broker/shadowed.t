@@ -314,11 +314,11 @@ drop_policies
 for number in 7 3 9 1 8; do
     policy "tie-$number$RANDOM" '^c$' "{\"max-length\": $number}" 5
 done
-diff_with --management-url "$api_url" --url "$url"
-is "$(jq -r '.findings[] | select(.kind == "shadowed") | [.name, .policy.name] | @tsv' \
-    <<<"$out")" "$(applied)" 'of equals it is the one that the broker applies'
-is "$(jq -r '[.findings[].code] | join(" ")' <<<"$out")" \
-    'policy-tie-unverified queue-shadowed' 'and that it is one of several is told'
+names_winner() {
+    diff_with --management-url "$api_url" --url "$url"
+    [[ $(jq -r '.findings[] | [.name, .policy.name] | @tsv' <<<"$out") == "$(applied)" ]]
+}
+ok 'of equals it is only the one that the broker applies' wait_until 'diff names it' names_winner
 drop_policies
 
 policy bytes '\w\w\.dlq' '{"max-length": 1}'

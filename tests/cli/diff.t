@@ -326,7 +326,7 @@ is "$(jq -c '.findings[] | [.code, .field, .planned, .actual, .policy, .in_place
 changed ".policies += [$(policy a '(' '{"max-length": 1}'), $(policy b '^billing$' '{"max-length": 1}' | jq -c '.priority = 2'),
     $(policy c 'billing' '{"max-length": 2, "x": 1}' | jq -c '.priority = 2'), $(policy d 'dlq' '{"federation-upstream-set": "all"}' | jq -c '.priority = 3')]"
 has "$out" "? queue 'orders.created': policy 'a' may be in force" 'an invalid pattern is reported'
-has "$out" "? queue 'billing': policy 'c' has the same priority as the one in force" 'and one of two equals'
+has "$out" "? queue 'billing': policy 'c' ties with another, and may be in force" 'and one of two equals'
 has "$out" "? queue 'orders.created.dlq.v2': federation-upstream-set is 'all' by policy 'd'" \
     'and an unknown key'
 changed 'del(.policies)'

@@ -63,24 +63,40 @@ write "$(policy top '^a' 2 '"max-length": 9')"
 apply d.json "${managed[@]}"
 has "$err" "policy 'top' replaces 'theirs' for queue 'a'" 'as it does a policy that it displaces'
 
+# Sets $winner and $loser of the tie between the policies 'one' and 'two' on queue 'a'.
+find_winner() {
+    winner=$(node_ctl list_queues -q -p "$vhost" --no-table-headers policy | tr -d '[:space:]')
+    loser=one
+    [[ $winner == two ]] || loser=two
+}
+
+is_reported() {
+    [[ $(api GET "queues/$vhost" | jq -r '.[] | select(.name == "a") | .policy') == "$winner" ]]
+}
+
 # A rewritten policy may lose a tie.
-deploy "$(policy hold a 0 '"dead-letter-exchange": "rest", "message-ttl": 900000')
-    | $(policy cap . 0 '"max-length": 5000')
+deploy "$(policy one a 0 '"max-length": 1') | $(policy two a 0 '"max-length": 2')"
+find_winner
+write "$(policy "$winner" a 0 '"dead-letter-exchange": "rest", "message-ttl": 900000')
+    | $(policy "$loser" . 0 '"max-length": 5000')
     | .bindings = [{source: \"rest\", destination: \"b\"}]"
+cp d.json before.json
+apply before.json "${managed[@]}" --policies
+wait_until 'the statistics show the winner' is_reported
 pika 'channel.basic_publish("", "a", "waits")'
 jq '.policies[0].pattern = "^a$"' before.json >d.json
 apply d.json "${managed[@]}" --policies
-like "$status $err" "^4 .*'hold' and 'cap' match 'a' with the same priority.*raise the priority" \
+like "$status $err" "^4 .*'$winner' and '$loser' match 'a' with the same priority.*raise the priority" \
     'a refusal because of a tie names both policies, and the remedy'
 jq '.policies[0] += {pattern: "^a$", priority: 1}' before.json >d.json
 apply d.json "${managed[@]}" --policies
 exits 0 'which works'
 jq '.policies += [{name: "late", pattern: "a", priority: 1, definition: {"max-length": 7}}]' d.json >more.json
 apply more.json "${managed[@]}"
-like "$status $err" "^4 .*'hold' and 'late' match 'a'" 'a new policy that ties is named too'
+like "$status $err" "^4 .*'$winner' and 'late' match 'a'" 'a new policy that ties is named too'
 jq '.policies[0].definition["max-length"] = 0' d.json >more.json
 apply more.json "${managed[@]}" --policies
-like "$status $err" "^4 .*'hold': the change of 'max-length' would drop" 'another change names no tie'
+like "$status $err" "^4 .*'$winner': the change of 'max-length' would drop" 'another change names no tie'
 
 compare() {
     run "$lilyq" diff --url "$url" "${managed[@]}" "$@"
@@ -91,12 +107,19 @@ deploy "$(policy one '^(a|in)$' 0 '"dead-letter-exchange": "rest", "alternate-ex
 cp before.json one.json
 jq "$(policy two '^(a|in)$' 0 '"max-length": 9, "alternate-exchange": "amq.fanout"')" base.json >two.json
 api PUT "policies/$vhost/two" "$(jq '.policies[0]' two.json)"
-winner=$(node_ctl list_queues -q -p "$vhost" --no-table-headers policy | tr -d '[:space:]')
-loser=one
-[[ $winner == two ]] || loser=two
+find_winner
+wait_until 'the statistics show the winner' is_reported
 instead="policy '$winner' of priority 0 is in force instead for"
 compare "$winner.json"
-exits 0 'a tie that the policy of the file wins is no drift'
+is "$status $out" '0 ' 'a tie that the policy of the file wins is no drift'
+api GET "definitions/$vhost" >export.json
+for file in one.json two.json; do
+    run "$lilyq" diff --definitions export.json --vhost "$vhost" "$file"
+    like "$status $out" '^0 .*ties with another' "an export leaves the tie of $file open"
+done
+jq -s '.[0].policies += .[1].policies | .[0]' one.json two.json >both.json
+compare both.json
+has "$out" "$instead queue 'a'" 'the winner is named if the files have both'
 compare "$loser.json"
 like "$status $out" "^3 .*$instead queue 'a'" 'a lost tie is drift'
 has "$out" "$instead exchange 'in'" 'for an exchange too'
@@ -111,12 +134,51 @@ LILYQ_PASSWORD=$user_password run "$lilyq" diff "${tenant[@]}" "$winner.json"
 hasnt "$out" 'in force instead' 'a user without the export is told of no wrong winner'
 LILYQ_PASSWORD=$user_password run "$lilyq" diff "${tenant[@]}" "$loser.json"
 has "$out" "$instead exchange 'in'" 'but of the policy that an exchange reports'
-if at_least 3.13; then
-    has "$out" "$instead queue 'a'" 'or a queue'
-fi
+has "$out" "$instead queue 'a'" 'or a queue'
 jq '.policies[0].priority = 1' "$loser.json" >d.json
 on_broker sync --yes d.json
 exits 0 'a higher priority ends the drift'
+
+# The loser of a tie may win it on a new queue, and on a temporary queue.
+deploy '.bindings = [{source: "in", destination: "a"}]'
+for name in one two; do
+    api PUT "policies/$vhost/$name" '{"pattern": "^a", "definition": {"max-length": 900}}'
+done
+find_winner
+api PUT "policies/$vhost/$loser" '{"pattern": "^a", "definition": {"max-length": 2}}'
+pika 'for _ in range(5): channel.basic_publish("", "a", "")'
+jq '.queues[0].arguments = {"x-max-priority": 2}' before.json >d.json
+on_broker sync --dry-run d.json
+like "$status $err" "^4 .*'$loser'" 'a backlog is not moved if a tied policy would drop it'
+api PUT "policies/$vhost/$loser" '{"pattern": "^a.", "definition": {"max-length": 2}}'
+on_broker sync --dry-run -o json d.json
+like "$status $out" '^3 .*lilyq[.]migrate[.]' 'a temporary queue is exempted from such a policy'
+api PUT "policies/$vhost/$loser" '{"pattern": "^a", "definition": {"max-length": 800}}'
+on_broker sync --dry-run d.json
+exits 3 'a tie that leaves room refuses nothing'
+
+deploy "$first"
+api PUT "queues/$vhost/app" '{"durable": true}'
+api PUT "policies/$vhost/theirs" '{"pattern": "^app", "priority": 1, "definition": {"max-length": 9}}'
+compare before.json
+like "$status $out" "^0 .*'first'.*'theirs'.* instead for queue 'app'" \
+    "a note names the policy that takes the route of an application's queue"
+
+if at_least 4.0; then
+    new_vhost
+    { queue work 'queue_type = quorum' && printf '[broker]\npolicies = yes\n'; } >lilyq.ini
+    on_broker apply lilyq.ini
+    for limit in 5000 20; do
+        api PUT "operator-policies/$vhost/cap" \
+            "{\"pattern\": \"dlq\", \"apply-to\": \"queues\", \"definition\": {\"delivery-limit\": $limit}}"
+        compare lilyq.ini
+        like "$status $out" "^3 .*delivery-limit is $limit by operator policy 'cap'" \
+            "an operator's limit of $limit on dead letters is drift"
+    done
+    run "$lilyq" lint --url "$url" "${managed[@]}" lilyq.ini
+    has "$out" LQ016 'lint warns too'
+    hasnt "$out" 'policies = yes' 'and does not advise what is set'
+fi
 
 # keep NAME PATTERN: sets a policy as migrate does for a queue that has to wait
 keep() {

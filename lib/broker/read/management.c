@@ -6,6 +6,7 @@
 #include "core/base/clock.h"
 #include "core/base/version.h"
 #include "core/json/value.h"
+#include "core/policy/in_force.h"
 
 #include <string.h>
 
@@ -33,7 +34,8 @@ static const struct question exchanges = {
 static const struct question queues = {
     "queues",
     "?disable_stats=true"
-    "&columns=name,vhost,type,durable,auto_delete,exclusive,arguments,policy",
+    "&columns=name,vhost,type,durable,auto_delete,exclusive,arguments,policy,"
+    "operator_policy",
     LQ_DOCUMENT_QUEUES};
 static const struct question bindings = {"bindings", "", LQ_DOCUMENT_BINDINGS};
 static const struct question policies = {"policies", "", LQ_DOCUMENT_POLICIES};
@@ -41,6 +43,13 @@ static const struct question operator_policies = {
     "operator-policies", "", LQ_DOCUMENT_OPERATOR_POLICIES};
 static const struct question figures = {
     "queues", "?columns=name,vhost,messages,message_bytes,consumers",
+    LQ_DOCUMENT_FIGURES};
+static const struct question winners = {
+    "queues", "?disable_stats=true&columns=name,vhost,policy,operator_policy",
+    LQ_DOCUMENT_FIGURES};
+/* older brokers have these columns only in the statistics */
+static const struct question winners_in_statistics = {
+    "queues", "?columns=name,vhost,policy,operator_policy",
     LQ_DOCUMENT_FIGURES};
 /* with totals, the state is asked of each queue */
 static const struct question states = {
@@ -178,6 +187,10 @@ static void ask_for_unlisted(struct api *api)
             queue->consumers = known->consumers;
             queue->bytes = known->bytes;
             queue->consumed = known->consumed;
+            queue->policy = queue->policy ? queue->policy : known->policy;
+            queue->operator_policy = queue->operator_policy
+                                         ? queue->operator_policy
+                                         : known->operator_policy;
         }
     }
     live->queues = lists.queues;
@@ -287,6 +300,47 @@ static void ask_leaders(struct api *api, const struct lq_topology *plan)
     }
 }
 
+/* Whether policies tie on a queue that has not reported the winner. */
+static bool has_open_tie(const struct lq_live *live)
+{
+    struct lq_arena scratch;
+    struct lq_policies ready;
+    bool is_open = false;
+
+    if (live->policies.count < 2 && live->operator_policies.count < 2) {
+        return false;
+    }
+    lq_arena_init(&scratch);
+    lq_arena_note(&scratch, lq_policies_init(&ready, live, &scratch));
+    for (size_t i = 0; i < live->queues.count && !is_open && !scratch.failed;
+         ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+        const struct lq_in_force found = lq_policies_find(
+            &ready, lq_target_of_type(queue->type), queue->name);
+
+        is_open = found.policy.rival || found.operator_policy.rival;
+    }
+    lq_arena_note(live->arena, lq_arena_status(&scratch, LQ_OK));
+    lq_arena_free(&scratch);
+    return is_open;
+}
+
+/* Asks all queues for their policies if a tie is open. Whether it has asked. */
+static bool ask_winners(struct api *api, const struct question *question)
+{
+    const struct lq_live before = *api->live;
+    struct lq_response response;
+
+    if (api->status != LQ_OK || !has_open_tie(api->live)) {
+        return false;
+    }
+    if (send(api, question, api->diags, &response) && response.status == 200) {
+        receive(api, &response);
+    }
+    *api->live = before; /* only the queues change: the answer has no figures */
+    return true;
+}
+
 /* LavinMQ's API resembles RabbitMQ's, but has a version of its own. */
 static void warn_other_product(struct api *api)
 {
@@ -320,7 +374,6 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
     }
     whole = !wants->lists && ask_definitions(api);
     api->live->knows_unlisted = !whole;
-    api->live->sorts_policies = !whole;
     if (!whole) {
         ask(api, &queues);
         ask(api, &bindings);
@@ -350,6 +403,9 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
     }
     if (wants->leaders_of && lq_live_has_quorum(api->live, wants->leaders_of)) {
         ask_leaders(api, wants->leaders_of);
+    }
+    if (wants->policies && (!whole || ask_winners(api, &winners))) {
+        ask_winners(api, &winners_in_statistics);
     }
     if (wants->sums) {
         ask_sums(api);

@@ -8,7 +8,7 @@
 
 /* What to read beyond exchanges, queues and bindings. */
 struct lq_live_wants {
-    bool policies;  /* operator policies too */
+    bool policies;  /* operator policies too, and the winners of ties */
     bool exclusive; /* exclusive queues too, if anything may be bound to one */
     bool lists;     /* never the definitions, which only some users get */
     bool sums;      /* LQ_LIVE_HAS_SUMS, if the user may see them */

@@ -74,6 +74,9 @@ static void warn_outranked(const struct lq_topology *plan,
         const struct lq_meeting *const met = lq_array_at(&meetings, i);
         const struct lq_policy *const policy = &plan->policies[met->own];
 
+        if (met->kind != LQ_POLICY_RIVAL && met->kind != LQ_POLICY_MAYBE) {
+            continue;
+        }
         lq_warning(
             diags, policy->place,
             "policy '%s': policy '%s' of priority %.15g %s in force instead "

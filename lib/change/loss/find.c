@@ -39,15 +39,28 @@ struct lq_vhost_change lq_vhost_change_of(const struct lq_live *before,
     return change;
 }
 
-/* Whether a list of lq_policies_possible() has a policy. */
-static bool has_policy(const struct lq_array *list, const void *policy)
+/* As lq_policies_possible(), whatever the queue reports. */
+static struct lq_array list_tied(const struct lq_queue_graph *graph,
+                                 bool of_operator,
+                                 const struct lq_queue_node *node)
 {
-    bool has = false;
+    struct lq_policies all = graph->policies;
 
-    for (size_t i = 0; i < list->count; ++i) {
-        has |= lq_array_pointer(list, i) == policy;
-    }
-    return has;
+    all.policies.reports = all.operator_policies.reports = NULL;
+    return lq_policies_possible(&all, of_operator, node->queue, graph->arena);
+}
+
+/* Whether a queue would delete moved messages as `to`, but not as `from`. */
+static bool deletes_moved(const struct lq_waiting *waiting,
+                          struct lq_queue_node from, struct lq_queue_node to)
+{
+    const struct lq_queue_limits old = lq_limits_of(&from.facts);
+    const struct lq_queue_limits next = lq_limits_of(&to.facts);
+
+    return (next.messages < old.messages &&
+            next.messages < waiting->messages) ||
+           (next.ttl_millis < old.ttl_millis &&
+            next.ttl_millis < LQ_HARMLESS_MILLIS);
 }
 
 /* Checks a queue and its sources while the graphs have these changed nodes. */
@@ -78,7 +91,8 @@ static void check_under(struct loss_search *search,
 
 /*
  * Checks a queue with each policy, or operator policy, that may be in force
- * before and afterwards. A doubt that the run does not touch is no change.
+ * before and afterwards. A doubt that the run does not touch is no change,
+ * but the broker decides a tie anew for the queue that messages are moved to.
  */
 static void check_ties(struct loss_search *search,
                        const struct lq_queue_node *was,
@@ -86,8 +100,10 @@ static void check_ties(struct loss_search *search,
 {
     const struct lq_array olds = lq_policies_possible(
         &search->before->policies, of_operator, was->queue, search->arena);
-    const struct lq_array nexts = lq_policies_possible(
-        &search->after->policies, of_operator, will->queue, search->arena);
+    const struct lq_array tied = list_tied(search->before, of_operator, was);
+    const struct lq_array nexts = list_tied(search->after, of_operator, will);
+    const struct lq_waiting *const waiting =
+        lq_waiting_in(search->change, was->queue->name);
 
     for (size_t i = 0; nexts.count > 0 && i < olds.count * nexts.count; ++i) {
         const struct lq_live_policy *const old =
@@ -95,7 +111,11 @@ static void check_ties(struct loss_search *search,
         const struct lq_live_policy *const next =
             lq_array_pointer(&nexts, i % nexts.count);
 
-        if (has_policy(&nexts, old) && has_policy(&olds, next)) {
+        if (lq_is_possible(&nexts, old) && lq_is_possible(&tied, next) &&
+            !(waiting->way == LQ_MOVE &&
+              deletes_moved(
+                  waiting, lq_node_under(search->after, will, of_operator, old),
+                  lq_node_under(search->after, will, of_operator, next)))) {
             continue;
         }
         const struct lq_live_policy *const rival =
@@ -106,7 +126,7 @@ static void check_ties(struct loss_search *search,
         const struct lq_queue_node to =
             lq_node_under(search->after, will, of_operator, next);
 
-        if (rival && rival != next && has_policy(&nexts, rival)) {
+        if (rival && rival != next && lq_is_possible(&nexts, rival)) {
             search->tie = lq_format(
                 search->arena,
                 "policies '%s' and '%s' match '%s' with the same "
@@ -207,7 +227,10 @@ static void check_state(struct loss_search *search)
         const struct lq_queue_node *const was = search->queues[i].was;
         const struct lq_queue_node *const will = &after->nodes[i];
 
-        if (was && !(was->facts.policies_known && will->facts.policies_known)) {
+        if (was &&
+            (will->facts.in_force.policy.has_won_tie ||
+             will->facts.in_force.operator_policy.has_won_tie ||
+             !was->facts.policies_known || !will->facts.policies_known)) {
             check_ties(search, was, will, false);
             check_ties(search, was, will, true);
         }

@@ -457,7 +457,10 @@ static void find_effect(struct route_check *check,
     const char *const had = lq_router_alternate(check->former, old->name);
     const char *const has =
         had && lq_alternate_of(next, check->later_policies).is_tied &&
-                !lq_alternate_of(old, check->former_policies).is_tied
+                !lq_alternate_of(old, check->former_policies).is_tied &&
+                !lq_policies_find(check->former_policies, LQ_TARGET_EXCHANGE,
+                                  old->name)
+                     .policy.has_won_tie
             ? NULL
             : lq_router_alternate(check->later, old->name);
     /* a transient exchange loses its bindings when the broker restarts */

@@ -162,7 +162,7 @@ enum lq_status lq_diff_unexpected(const struct lq_topology *plan,
  * memory and files. Nor does a message-ttl or delivery-limit by a policy whose
  * name begins with "lilyq-", of a queue that does not dead-letter. An unknown
  * key (a plugin's) is `unverified`; so are a policy that may be in force, and
- * one of equal priority with another definition: each once, for the first
+ * a tie whose winner the object does not report: each once, for the first
  * resource it was found for. If `live` does not show policies, or operator
  * policies, that is one finding each, and those it shows are compared. Without
  * policies it takes no time, else time linear in the plan, for each policy.

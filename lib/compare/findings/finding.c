@@ -91,8 +91,8 @@ static const char *const toml_advice[LQ_FINDING_CODE_COUNT] = {
 #define DECLARE "declare with apply"
 
 #define OUTRANK                                                                \
-    "use a higher '--priority', or exclude those queues from the other "       \
-    "policy's pattern"
+    "raise 'policy_priority' or '--priority', or exclude those queues from "   \
+    "the other policy's pattern"
 
 /* For a policy of lilyq that is not shown, or may not be in force. */
 static const char *advise_on_unseen_policy(const struct lq_finding *finding)
@@ -378,6 +378,11 @@ static const struct finding_row rows[] = {
         {"defined-policy-deletes", NOTE,
          "the files have this policy, so it is not drift; lint lists "
          "what it affects"},
+    [LQ_POLICY_NOT_USED] =
+        {"policy-outranked", NOTE,
+         "no key of the outranked policy is in force there, not even a "
+         "dead-letter route: if that is not meant, raise its priority, or "
+         "narrow the other policy's pattern"},
     [LQ_ALTERNATE_UNUSED] =
         {"alternate-exchange-unused", SHADOWED,
          "its messages are dropped: bind a queue to it, or turn off its "

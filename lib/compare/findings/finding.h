@@ -82,7 +82,7 @@ enum lq_finding_code {
     LQ_POLICIES_NOT_SEEN,          /* of the virtual host */
     LQ_OPERATOR_POLICIES_NOT_SEEN, /* the same */
     LQ_POLICY_DOUBTFUL,            /* one that may be in force */
-    LQ_POLICY_TIED, /* one as good as the policy that is in force */
+    LQ_POLICY_TIED, /* one of a tie whose winner is not reported */
     LQ_POLICY_KEY_NOT_KNOWN,
     /* lilyq's own policies: lq_diff_own_policies() */
     LQ_OWN_POLICY_MISSING,
@@ -117,8 +117,8 @@ enum lq_finding_code {
     LQ_DEFAULT_TYPE_DIFFERENT, /* of the virtual host: lq_diff_default_type() */
     LQ_OPERATOR_POLICY_IN_FORCE, /* a note: lq_diff_shadowed() */
     /* notes on what owners list: findings/listed.h */
-    LQ_QUEUE_RETIRED,  /* it has left the files, and stays for its messages */
-    LQ_OBJECT_NEEDED,  /* the same, for a retired queue or another owner */
+    LQ_QUEUE_RETIRED,   /* it has left the files, and stays for its messages */
+    LQ_OBJECT_NEEDED,   /* the same, for a retired queue or another owner */
     LQ_OBJECT_RELEASED, /* it has left the files, and only leaves the list */
     LQ_OBJECT_SKIPPED,  /* a file that is not read has it: findings/skipped.h */
     LQ_OBJECT_OF_OTHER, /* it would be left over, but another owner lists it */
@@ -127,10 +127,11 @@ enum lq_finding_code {
     LQ_ALTERNATE_UNUSED,          /* because of an anchor; the same function */
     LQ_QUEUE_LACKS_MEMBERS,       /* lq_diff_notes() */
     LQ_QUEUE_LACKS_MESSAGES,      /* lq_diff_unfinished() */
-    LQ_DEFINED_POLICY_DELETES     /* a note: lq_diff_shadowed() */
+    LQ_DEFINED_POLICY_DELETES,    /* a note: lq_diff_shadowed() */
+    LQ_POLICY_NOT_USED /* the same; as LQ_POLICY_SHADOWED, but no drift */
 };
 
-#define LQ_FINDING_CODE_COUNT (LQ_DEFINED_POLICY_DELETES + 1)
+#define LQ_FINDING_CODE_COUNT (LQ_POLICY_NOT_USED + 1)
 
 /* The advice on an object that has left the files, if sync may keep it. */
 #define LQ_SEE_REVIEW                                                          \

@@ -27,13 +27,12 @@ struct overwrite_search {
 static bool has_effect(const struct lq_live_policy *policy,
                        enum lq_target target)
 {
-    const bool has_alternate =
-        lq_live_argument(&policy->definition, "alternate-exchange");
-
-    if (target == LQ_TARGET_EXCHANGE) {
-        return has_alternate || lq_policy_federates(policy);
+    for (size_t i = 0; i < policy->definition.count; ++i) {
+        if (lq_policy_key_is_for(policy->definition.items[i].key, target)) {
+            return true;
+        }
     }
-    return !has_alternate || policy->definition.count > 1;
+    return false;
 }
 
 /* The text of a key of a policy's definition, or NULL. */
@@ -92,8 +91,12 @@ static bool keeps(const struct overwrite_search *search,
         return is_edit(search, old, next) || lq_policy_is_same(next, old);
     }
     /* a lower priority has made the tie, which the policy may lose */
-    return next->priority >= old->priority &&
-           (is_edit(search, old, next) || is_edit(search, old, found.rival));
+    const struct lq_array tied = lq_policies_first_possible(
+        &later->policies, target, name, SIZE_MAX, search->reasons.arena);
+    const struct lq_live_policy *const edit = lq_policy_named(later, old->name);
+
+    return edit && edit->priority >= old->priority &&
+           lq_is_possible(&tied, edit) && is_edit(search, old, edit);
 }
 
 /* Whether a queue or exchange belongs to the files of a run without owner. */
@@ -143,13 +146,11 @@ static void check_object(struct overwrite_search *search, enum lq_target target,
                          const char *kind, const char *name)
 {
     struct lq_arena *const arena = search->reasons.arena;
-    const struct lq_winner found =
-        lq_policies_find(&search->before, target, name).policy;
-    const struct lq_live_policy *const possible[] = {
-        found.policy, found.doubtful, found.rival};
+    const struct lq_array possible = lq_policies_first_possible(
+        &search->before.policies, target, name, SIZE_MAX, arena);
 
-    for (size_t i = 0; i < LQ_COUNT_OF(possible); ++i) {
-        const struct lq_live_policy *const old = possible[i];
+    for (size_t i = 0; i < possible.count; ++i) {
+        const struct lq_live_policy *const old = lq_array_pointer(&possible, i);
 
         /* a further policy of the plan may outrank `old`, or stand in for it */
         if (!old || !lq_map_get(&search->listed, old->name) ||

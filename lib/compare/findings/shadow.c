@@ -7,7 +7,6 @@
 #include "core/model/removal.h"
 #include "core/policy/own_policies.h"
 #include "core/policy/settings.h"
-#include "core/policy/tie.h"
 #include "core/routing/naming.h"
 #include "core/state/planned.h"
 
@@ -49,12 +48,37 @@ static bool is_key_in_use(const struct lq_queue_facts *facts,
     return lq_setting_of(facts, "x-dead-letter-exchange").policy != NULL;
 }
 
+/* The delivery limit that a queue would have without its operator policy. */
+static struct lq_setting own_limit(struct lq_queue_facts facts)
+{
+    facts.in_force.operator_policy.policy = NULL;
+    return lq_setting_of(&facts, "x-delivery-limit");
+}
+
+/* Whether an operator policy lowers the delivery limit that a DLQ was given. */
+static bool caps_dead_letters(const struct lq_queue_facts *facts,
+                              const struct lq_setting *value)
+{
+    const struct lq_queue *const queue = facts->planned;
+
+    return value->source == LQ_SET_BY_OPERATOR_POLICY && value->number >= 0 &&
+           lq_str_equal(value->value->key, "delivery-limit") &&
+           (queue->logical
+                ? queue->role == LQ_ROLE_DEAD_LETTER
+                : (lq_name_hints(queue->name) & LQ_HINT_DEAD) != 0) &&
+           (own_limit(*facts).policy ||
+            lq_argument_of_key(queue, "delivery-limit"));
+}
+
 static bool is_stricter_limit(const struct lq_queue_facts *facts,
                               const struct lq_setting *value)
 {
     const int64_t usual =
         lq_broker_default(facts->broker, LQ_DEFAULT_OF_DELIVERY_LIMIT);
 
+    if (caps_dead_letters(facts, value)) {
+        return true;
+    }
     return value->number >= 0 && (usual < 0 || value->number < usual) &&
            !is_own(facts, value);
 }
@@ -120,9 +144,10 @@ static const struct effect_words drops[] = {
     WORDS("the broker deletes the oldest dead letters above that bound",
           KEEP_OFF_OR_REFUSE)};
 
-/* The last is for exchanges, and the others are for queues. */
 static const struct key keys[] = {
-    {"message-ttl", is_foreign, ALWAYS,
+    {"message-ttl",
+     is_foreign,
+     ALWAYS,
      {WORDS("messages that wait longer are dead-lettered unhandled, and a "
             "classic queue deletes those that the DLQ has no room for",
             KEEP_OFF_OR_PLAN),
@@ -130,7 +155,9 @@ static const struct key keys[] = {
             "deletes those that the main queue has no room for",
             KEEP_OFF),
       WORDS("the broker deletes dead letters that wait longer", KEEP_OFF)}},
-    {"expires", NULL, ALWAYS,
+    {"expires",
+     NULL,
+     ALWAYS,
      {WORDS("the broker deletes the queue with its messages once it has had no "
             "consumer for that long",
             KEEP_OFF),
@@ -146,7 +173,9 @@ static const struct key keys[] = {
      SAME("the queue is full sooner than planned", KEEP_OFF_OR_PLAN)},
     {"max-age", NULL, ALWAYS,
      SAME("the value in force is not as planned", KEEP_OFF)},
-    {"overflow", is_other_overflow, ALWAYS,
+    {"overflow",
+     is_other_overflow,
+     ALWAYS,
      {WORDS("a full queue drops its oldest messages, which become dead letters "
             "untried, instead of refusing new ones, and at-least-once "
             "dead-lettering is off",
@@ -163,7 +192,9 @@ static const struct key keys[] = {
           KEEP_OFF)},
     {"dead-letter-routing-key", is_key_in_use, NEVER,
      SAME("what leaves the DLQ does so with that key", KEEP_OFF)},
-    {"delivery-limit", is_stricter_limit, IN_DLQ,
+    {"delivery-limit",
+     is_stricter_limit,
+     IN_DLQ,
      {WORDS("a message that is requeued that often is dead-lettered, even if "
             "retries are left",
             KEEP_OFF_OR_RAISE),
@@ -172,7 +203,7 @@ static const struct key keys[] = {
           "delay is over",
           KEEP_OFF_OR_RAISE),
       WORDS("the broker deletes a dead letter that was read that often",
-            KEEP_OFF_OR_RAISE)}},
+            KEEP_OFF)}},
     {"consumer-timeout", is_too_short_for_work, NEVER,
      SAME("work within delivery_execution_timeout_millis may take longer, and "
           "is then delivered once more",
@@ -240,10 +271,12 @@ struct shadow {
                                    those with a dead-letter exchange */
     struct lq_map defined_names;
     struct lq_plan_index index; /* of the plan; built on first use */
-    /* The keys that the last policies have, a bit each: see check_keys(). */
+    /* The keys that the last policies have, a bit each: see keys_of(). */
     const struct lq_live_policy *last[2];
     unsigned last_keys;
     bool only_removals; /* as in lq_diff_overridden() */
+    bool is_in_files;   /* the policies are not set yet, so each possible one
+                           counts */
 };
 
 /* Whether the files have a policy too. */
@@ -316,12 +349,17 @@ static void add_doubts(struct shadow *shadow, const struct lq_winner *winner,
         is_news(shadow, winner->doubtful, LQ_POLICY_DOUBTFUL)) {
         lq_differ_add(&shadow->differ, LQ_POLICY_DOUBTFUL);
     }
-    if (!((expected || !winner->policy) &&
-          is_defined(shadow, winner->rival, by_operator)) &&
-        is_news(shadow, winner->rival, LQ_POLICY_TIED)) {
+    /* of a policy of the files and somebody else's, the latter is named */
+    if (is_news(shadow,
+                !expected && winner->policy &&
+                        is_defined(shadow, winner->rival, by_operator)
+                    ? winner->policy
+                    : winner->rival,
+                LQ_POLICY_TIED)) {
         lq_differ_add(&shadow->differ, LQ_POLICY_TIED);
     }
-    if (!expected && is_news(shadow, winner->policy, LQ_POLICY_KEY_NOT_KNOWN)) {
+    if (!expected && !winner->rival &&
+        is_news(shadow, winner->policy, LQ_POLICY_KEY_NOT_KNOWN)) {
         const struct lq_live_arguments *const definition =
             &winner->policy->definition;
 
@@ -355,10 +393,12 @@ static bool find_in_force(struct shadow *shadow, struct lq_finding about,
     if (shadow->plan->skips_policies && !about.logical) {
         return false;
     }
-    *found = lq_policies_find_reported(&shadow->policies, actual->target,
-                                       about.name);
+    *found = lq_policies_find(&shadow->policies, actual->target, about.name);
     add_doubts(shadow, &found->policy, false);
-    add_doubts(shadow, &found->operator_policy, true);
+    /* no key of an operator policy is for exchanges */
+    if (actual->target != LQ_TARGET_EXCHANGE) {
+        add_doubts(shadow, &found->operator_policy, true);
+    }
     expected->in_force =
         lq_policies_find(&shadow->defined, actual->target, about.name);
     if (lq_is_policy_of_entry(found->policy.policy, about.logical)) {
@@ -460,6 +500,9 @@ static bool is_harmful(const struct key *key,
 {
     const struct lq_queue *const queue = facts->planned;
 
+    if (caps_dead_letters(facts, value)) {
+        return true;
+    }
     if (!is_removal(key, facts) ||
         (key->shadows && !key->shadows(facts, value))) {
         return false;
@@ -514,35 +557,44 @@ static void note_harm(struct shadow *shadow, const struct key *key,
     lq_diff_add(shadow->differ.diff, &note, arena);
 }
 
-static void check_key(struct shadow *shadow, const struct key *key,
-                      const struct lq_queue_facts *actual,
-                      const struct lq_queue_facts *expected)
+/* Whether a policy gives a key a value that counts as drift. */
+static bool is_shadowed(const struct shadow *shadow, const struct key *key,
+                        const struct lq_queue_facts *actual,
+                        const struct lq_queue_facts *expected)
 {
     const struct lq_setting value = lq_setting_of(actual, key->name);
+    const struct lq_setting meant = lq_setting_of(expected, key->name);
 
-    if (!value.policy) {
+    return is_changed(shadow, &value, &meant) &&
+           (meant.policy || !key->shadows || key->shadows(actual, &value) ||
+            (lq_argument_of_key(actual->planned, key->name) && !value.text));
+}
+
+static void add_shadowed(struct shadow *shadow, const struct key *key,
+                         const struct lq_queue_facts *actual,
+                         const struct lq_queue_facts *expected)
+{
+    const struct lq_setting value = lq_setting_of(actual, key->name);
+    const struct lq_setting meant = lq_setting_of(expected, key->name);
+    struct lq_side_value wanted =
+        meant.policy ? lq_actual_value(meant.value) : lq_no_value;
+    struct lq_side_value found = lq_actual_value(value.value);
+
+    if (!actual->planned) {
+        add(shadow, LQ_EXCHANGE_SHADOWED, key->name, wanted, found, &value,
+            expected);
         return;
     }
     const struct lq_argument *const argument =
         lq_argument_of_key(actual->planned, key->name);
-    const struct lq_setting meant = lq_setting_of(expected, key->name);
-    const bool stated = meant.policy || (argument && !value.text);
-    struct lq_side_value wanted = lq_no_value;
-    struct lq_side_value found;
 
-    if (!is_changed(shadow, &value, &meant)) {
-        note_harm(shadow, key, actual, &value);
-        return;
-    }
-    if (!(stated || !key->shadows || key->shadows(actual, &value))) {
-        return;
-    }
-    if (meant.policy) {
-        wanted = lq_actual_value(meant.value);
-    } else if (argument) {
+    if (!meant.policy && argument) {
         wanted = lq_planned_value(argument, shadow->differ.arena);
+    } else if (!meant.policy && caps_dead_letters(actual, &value) &&
+               lq_is_policy_of_entry(own_limit(*actual).policy,
+                                     actual->planned->logical)) {
+        wanted = lq_actual_value(own_limit(*actual).value);
     }
-    found = lq_actual_value(value.value);
     /* a quorum queue does not know that value */
     if (actual->target == LQ_TARGET_QUORUM &&
         lq_str_equal_or_null(wanted.text, "reject-publish") &&
@@ -559,14 +611,12 @@ static void check_key(struct shadow *shadow, const struct key *key,
         key->name, wanted, found, &value, expected);
 }
 
-/* Checks the keys that the policies in force have; most queues share these. */
-static void check_keys(struct shadow *shadow,
-                       const struct lq_queue_facts *actual,
-                       const struct lq_queue_facts *expected)
+/* The keys that the policies in force have; most queues share these. */
+static unsigned keys_of(struct shadow *shadow,
+                        const struct lq_in_force *in_force)
 {
     const struct lq_live_policy *const now[] = {
-        actual->in_force.policy.policy,
-        actual->in_force.operator_policy.policy};
+        in_force->policy.policy, in_force->operator_policy.policy};
 
     if (now[0] != shadow->last[0] || now[1] != shadow->last[1]) {
         shadow->last_keys = 0;
@@ -582,9 +632,105 @@ static void check_keys(struct shadow *shadow,
             }
         }
     }
-    for (size_t i = 0; i < LQ_COUNT_OF(keys) - 1; ++i) {
-        if (shadow->last_keys & 1U << i) {
-            check_key(shadow, &keys[i], actual, expected);
+    return shadow->last_keys;
+}
+
+/* The policies to check the resource at hand under. May point into `found`. */
+static struct lq_array list_winners(const struct shadow *shadow,
+                                    const struct lq_ready_policies *all,
+                                    enum lq_target target,
+                                    struct lq_winner *found)
+{
+    if (found->rival || (found->doubtful && shadow->is_in_files)) {
+        return lq_policies_first_possible(all, target,
+                                          shadow->differ.about.name, SIZE_MAX,
+                                          shadow->differ.arena);
+    }
+    return (struct lq_array){
+        .items = &found->policy, .count = 1, .item_size = sizeof(void *)};
+}
+
+/* Puts a pair of the two lists of `winners` in force. */
+static void put_in_force(const struct shadow *shadow,
+                         const struct lq_array winners[2], size_t pair,
+                         struct lq_queue_facts *actual,
+                         struct lq_queue_facts *expected)
+{
+    const struct lq_live_policy *const by_operator =
+        lq_array_pointer(&winners[1], pair % winners[1].count);
+
+    actual->in_force.policy.policy =
+        lq_array_pointer(&winners[0], pair / winners[1].count);
+    actual->in_force.operator_policy.policy = by_operator;
+    /* the files expect any winner of a tie between their own policies */
+    if (expected->in_force.policy.rival &&
+        is_defined(shadow, actual->in_force.policy.policy, false)) {
+        expected->in_force.policy.policy = actual->in_force.policy.policy;
+    }
+    if (expected->in_force.operator_policy.rival &&
+        is_defined(shadow, by_operator, true)) {
+        expected->in_force.operator_policy.policy = by_operator;
+    }
+}
+
+/* Whether a finding from `first` on is about that policy, and as harmful. */
+static bool is_said(const struct lq_diff *diff, size_t first,
+                    const struct lq_live_policy *policy, bool removes)
+{
+    for (size_t i = first; i < diff->findings.count; ++i) {
+        if (lq_diff_at(diff, i)->policy == policy &&
+            lq_diff_at(diff, i)->removes >= removes) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* In an open tie, a key is drift only if it is so under every winner. */
+static void check_keys(struct shadow *shadow, struct lq_queue_facts actual,
+                       struct lq_queue_facts expected)
+{
+    const struct lq_diff *const diff = shadow->differ.diff;
+    struct lq_in_force found = actual.in_force;
+    const struct lq_array winners[] = {
+        list_winners(shadow, &shadow->policies.policies, actual.target,
+                     &found.policy),
+        list_winners(shadow, &shadow->policies.operator_policies, actual.target,
+                     &found.operator_policy)};
+    const size_t pairs = winners[0].count * winners[1].count;
+    const bool needs_all = pairs > 1 && !shadow->is_in_files &&
+                           !shadow->differ.live->assumes_worst;
+    unsigned present = 0;
+
+    for (size_t i = 0; i < pairs; ++i) {
+        put_in_force(shadow, winners, i, &actual, &expected);
+        present |= keys_of(shadow, &actual.in_force);
+    }
+    for (const struct key *key = keys; present; ++key, present >>= 1) {
+        const size_t first = diff->findings.count;
+        bool counts = true;
+
+        if (!(present & 1) || !lq_policy_key_is_for(key->name, actual.target)) {
+            continue;
+        }
+        for (size_t i = 0; needs_all && i < pairs; ++i) {
+            put_in_force(shadow, winners, i, &actual, &expected);
+            counts = counts && is_shadowed(shadow, key, &actual, &expected);
+        }
+        for (size_t i = 0; i < pairs; ++i) {
+            put_in_force(shadow, winners, i, &actual, &expected);
+            const struct lq_setting value = lq_setting_of(&actual, key->name);
+
+            if (!value.policy) {
+                continue;
+            }
+            if (!is_shadowed(shadow, key, &actual, &expected)) {
+                note_harm(shadow, key, &actual, &value);
+            } else if (counts && !(found.operator_policy.policy &&
+                                   is_said(diff, first, value.policy,
+                                           is_removal(key, &actual)))) {
+                add_shadowed(shadow, key, &actual, &expected);
+            }
         }
     }
 }
@@ -638,7 +784,7 @@ static void check_queue(struct shadow *shadow, const struct lq_queue *queue)
         return;
     }
     if (find_in_force(shadow, lq_about_queue(queue), &actual, &expected)) {
-        check_keys(shadow, &actual, &expected);
+        check_keys(shadow, actual, expected);
     }
     /* a stream has no dead letters */
     if (shadow->plan->policy_count > 0 && !queue->logical &&
@@ -695,7 +841,6 @@ static void check_anchor(const struct shadow *shadow,
 static void check_exchange(struct shadow *shadow,
                            const struct lq_exchange *exchange)
 {
-    static const char key[] = "alternate-exchange";
     const struct lq_live_arguments arguments = lq_live_table_of(
         exchange->arguments, exchange->argument_count, shadow->differ.arena);
     struct lq_queue_facts actual = {.target = LQ_TARGET_EXCHANGE,
@@ -705,14 +850,7 @@ static void check_exchange(struct shadow *shadow,
     if (exchange->ownership != LQ_EXTERNAL &&
         find_in_force(shadow, lq_about_exchange(exchange), &actual,
                       &expected)) {
-        const struct lq_setting value = lq_setting_of(&actual, key);
-        const struct lq_setting meant = lq_setting_of(&expected, key);
-
-        if (is_changed(shadow, &value, &meant)) {
-            add(shadow, LQ_EXCHANGE_SHADOWED, key,
-                meant.value ? lq_actual_value(meant.value) : lq_no_value,
-                lq_actual_value(value.value), &value, &expected);
-        }
+        check_keys(shadow, actual, expected);
     }
 }
 
@@ -737,6 +875,10 @@ static void add_outranked(struct lq_differ differ,
                                 .to_exchange = met->of_exchanges};
         if (met->kind == LQ_POLICY_RIVAL) {
             lq_differ_add(&differ, LQ_POLICY_SHADOWED);
+        } else if (met->kind == LQ_POLICY_OUTRANKED) {
+            lq_differ_add(&differ, LQ_POLICY_NOT_USED);
+        } else if (met->kind == LQ_POLICY_UNDECIDED) {
+            lq_differ_add(&differ, LQ_POLICY_TIED);
         }
     }
 }
@@ -819,24 +961,11 @@ static void check_possible(struct shadow *shadow, const struct lq_queue *queue,
                                         .target = lq_target_of(type),
                                         .policies_known = true};
     struct lq_queue_facts facts = bare;
-    struct lq_winner *const winner = &facts.in_force.policy;
 
     facts.in_force =
         lq_policies_find(&shadow->policies, facts.target, queue->name);
     shadow->differ.about = lq_about_queue(queue);
-    if (!winner->rival && !winner->doubtful) {
-        check_keys(shadow, &facts, &bare);
-        return;
-    }
-    const struct lq_array possible = lq_policies_possible(
-        &shadow->policies, false,
-        &(struct lq_live_queue){.name = queue->name,
-                                .type = lq_queue_type_word(type)},
-        shadow->differ.arena);
-    for (size_t i = 0; i < possible.count; ++i) {
-        winner->policy = lq_array_pointer(&possible, i);
-        check_keys(shadow, &facts, &bare);
-    }
+    check_keys(shadow, facts, bare);
 }
 
 void lq_diff_overridden(const struct lq_topology *entries,
@@ -849,6 +978,7 @@ void lq_diff_overridden(const struct lq_topology *entries,
         .plan = entries,
         .policies = *policies,
         .only_removals = only_removals,
+        .is_in_files = true,
         .said.arena = arena};
 
     for (size_t i = 0; i < entries->exchange_count && !arena->failed; ++i) {

@@ -1,6 +1,7 @@
+#include "core/model/entry.h"
 #include "compare/lint/run.h"
 #include "core/base/text.h"
-#include "core/model/entry.h"
+#include "core/policy/meeting.h"
 #include "core/state/live.h"
 
 #include <inttypes.h>
@@ -30,6 +31,34 @@ static uint64_t in_buckets(const struct lq_logical *logical)
                : each * logical->bucket_count;
 }
 
+/*
+ * Replaces the advice to set 'policies = yes' in the last finding, if that has
+ * this code and entry: a rule need not hold for the version of the broker.
+ */
+static void advise(struct lq_lint_run *run, enum lq_lint_code code,
+                   const struct lq_logical *logical, const char *advice)
+{
+    struct lq_lint_finding *const last =
+        run->findings.count > 0
+            ? lq_array_at(&run->findings, run->findings.count - 1)
+            : NULL;
+
+    if (last && last->code == code && last->logical == logical) {
+        last->advice = advice;
+    }
+}
+
+/* Whether the files ask for lilyq's policies, and these cover the entry. */
+static bool has_policies(const struct lq_logical *logical)
+{
+    return logical->entry->deployment.has_policies &&
+           logical->entry->topology_ownership != LQ_EXTERNAL;
+}
+
+#define LET_WIN                                                                \
+    "lilyq's policy is not in force: raise 'policy_priority' in [broker] "     \
+    "above that of other policies, and do not use '--no-policies'"
+
 static void check_quorum(struct lq_lint_run *run,
                          const struct lq_logical *logical)
 {
@@ -53,6 +82,9 @@ static void check_quorum(struct lq_lint_run *run,
             " bytes): these do not apply to what a quorum bucket transfers",
             in_buckets(logical), logical->entry->main_max_messages,
             logical->entry->main_max_bytes);
+        if (has_policies(logical)) {
+            advise(run, LQ_LINT_QUORUM_OVERSHOOT, logical, LET_WIN);
+        }
     }
 }
 
@@ -117,6 +149,16 @@ static void check_limits(struct lq_lint_run *run,
             "a dead letter that is read and requeued %s is deleted: '%s' is a "
             "quorum queue, and has no dead-letter exchange of its own",
             times(run, &guard->dead_limit), logical->dead_letter_queue);
+        if (guard->dead_limit.source == LQ_SET_BY_OPERATOR_POLICY) {
+            advise(run, LQ_LINT_DELIVERY_LIMIT_DLQ, logical,
+                   "no policy lifts an operator's limit: have the dead-letter "
+                   "queue excluded from the operator policy");
+        } else if (lq_is_policy_of_entry(guard->dead_limit.policy, logical)) {
+            advise(run, LQ_LINT_DELIVERY_LIMIT_DLQ, logical,
+                   "raise or remove 'dlq_delivery_limit' in [broker]");
+        } else if (has_policies(logical)) {
+            advise(run, LQ_LINT_DELIVERY_LIMIT_DLQ, logical, LET_WIN);
+        }
     }
 }
 
@@ -136,6 +178,11 @@ void lq_lint_loss(struct lq_lint_run *run, const struct lq_logical *logical)
             "once, and the full queue refuses it",
             delays(run, logical), entry->main_max_messages,
             entry->main_max_bytes);
+        if (has_policies(logical)) {
+            advise(run, LQ_LINT_LOSS_FULL_MAIN, logical,
+                   "use queue_type = quorum, or keep the main queue far from "
+                   "its bounds and say so in an ignore comment");
+        }
     } else {
         /*
          * A consumer hands a message over with the expiration that it came

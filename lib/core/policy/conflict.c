@@ -5,7 +5,6 @@
 #include "core/policy/difference.h"
 #include "core/policy/during.h"
 #include "core/policy/settings.h"
-#include "core/policy/tie.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 
@@ -25,8 +24,8 @@ enum lq_status lq_policy_future_init(struct lq_policy_future *future,
     for (size_t i = 0; !arena->failed && i < own->count; ++i) {
         const struct lq_policy *const policy = &own->list[i];
 
-        future->then[i] = lq_live_policy_of(policy, arena);
         future->now[i] = lq_map_get(&present, policy->name);
+        future->then[i] = lq_policy_once_set(policy, future->now[i], arena);
         (void)lq_map_keep(&future->own, policy->name, &future->now[i]);
     }
     future->others = lq_live_without_policies(live, &future->own, arena);
@@ -126,7 +125,8 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met)
                       queues, own->priority,
                       lq_is_migration_policy(met->other)
                           ? LQ_FINISH_MIGRATION
-                          : "use a higher '--priority', or exclude those "
+                          : "raise 'policy_priority' or '--priority', or "
+                            "exclude those "
                             "queues from the other policy's pattern"));
     } else if (met->kind == LQ_POLICY_STRANGER && planned && planned->logical &&
                planned->ownership == LQ_EXTERNAL) {
@@ -215,12 +215,17 @@ static void judge_queue(struct lq_judge *judge, size_t index, const char *queue,
     struct lq_meeting met = {.own = index, .queue = queue};
 
     met.other = lq_rival_of(&others, own, &met.kind);
-    if (met.other && met.kind == LQ_POLICY_MAYBE) {
-        const struct lq_live_policy *const winner =
-            lq_tie_lost_to(&judge->now, own, target, queue);
+    if (met.other && met.kind == LQ_POLICY_MAYBE && !own->is_planned) {
+        const struct lq_queue_facts now =
+            lq_facts_of_name(&judge->now, target, queue);
+        const struct lq_winner *const winner = &now.in_force.policy;
 
-        if (winner && !lq_policy_is_own(&judge->future, winner)) {
-            met.other = winner;
+        if (winner->has_won_tie && winner->policy == own) {
+            met.other = NULL;
+        } else if (winner->has_won_tie &&
+                   !lq_policy_is_own(&judge->future, winner->policy) &&
+                   lq_lacks_setting(&now, own, judge->diags->arena)) {
+            met.other = winner->policy;
             met.kind = LQ_POLICY_RIVAL;
         }
     }
@@ -247,19 +252,18 @@ static void judge_queue(struct lq_judge *judge, size_t index, const char *queue,
     }
 }
 
-/* The policy in force for a queue that does not belong to the plan, or NULL. */
-static const struct lq_live_policy *
-policy_of_stranger(const struct lq_judge *judge,
-                   const struct lq_live_queue *queue)
+/* The lq_policies_possible() of a queue, unless it belongs to the plan. */
+static struct lq_array policies_of_stranger(const struct lq_judge *judge,
+                                            const struct lq_live_queue *queue)
 {
     const struct lq_binding *const binding =
         lq_own_binding_to(&judge->names, queue->name);
 
     if ((binding && binding->ownership == LQ_FRAMEWORK_MANAGED) ||
         lq_map_get(&judge->listed, queue->name)) {
-        return NULL;
+        return (struct lq_array){0};
     }
-    return lq_facts_of_live(queue, &judge->now).in_force.policy.policy;
+    return lq_policies_possible(&judge->now, false, queue, judge->diags->arena);
 }
 
 /*
@@ -267,10 +271,10 @@ policy_of_stranger(const struct lq_judge *judge,
  * planned policy matches it. It may be a bucket that the plan once had.
  */
 static void judge_stranger(struct lq_judge *judge,
-                           const struct lq_live_queue *queue)
+                           const struct lq_live_queue *queue,
+                           const struct lq_live_policy *policy)
 {
-    struct lq_meeting met = {.other = policy_of_stranger(judge, queue),
-                             .queue = queue->name};
+    struct lq_meeting met = {.other = policy, .queue = queue->name};
     const struct lq_logical *logical = NULL;
     size_t length = 0;
     uint64_t delay = 0;
@@ -296,8 +300,10 @@ bool lq_policy_serves_others(const struct lq_judge *judge,
                              const struct lq_live_policy *policy)
 {
     for (size_t i = 0; i < judge->live->queues.count; ++i) {
-        if (policy_of_stranger(judge, lq_live_queue_at(judge->live, i)) ==
-            policy) {
+        const struct lq_array possible =
+            policies_of_stranger(judge, lq_live_queue_at(judge->live, i));
+
+        if (lq_is_possible(&possible, policy)) {
             return true;
         }
     }
@@ -331,7 +337,13 @@ enum lq_status lq_judge_find(struct lq_judge *judge,
         }
     }
     for (size_t i = 0; updates && i < judge->live->queues.count; ++i) {
-        judge_stranger(judge, lq_live_queue_at(judge->live, i));
+        const struct lq_live_queue *const queue =
+            lq_live_queue_at(judge->live, i);
+        const struct lq_array possible = policies_of_stranger(judge, queue);
+
+        for (size_t k = 0; k < possible.count; ++k) {
+            judge_stranger(judge, queue, lq_array_pointer(&possible, k));
+        }
     }
     return lq_arena_status(arena, LQ_OK);
 }

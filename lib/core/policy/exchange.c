@@ -6,11 +6,16 @@
 bool lq_exchange_is_federated(const struct lq_policies *policies,
                               const char *exchange)
 {
-    const struct lq_winner found =
-        lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange).policy;
+    const struct lq_array possible =
+        lq_policies_first_possible(&policies->policies, LQ_TARGET_EXCHANGE,
+                                   exchange, SIZE_MAX, policies->live->arena);
 
-    return lq_policy_federates(found.policy) ||
-           lq_policy_federates(found.doubtful);
+    for (size_t i = 0; i < possible.count; ++i) {
+        if (lq_policy_federates(lq_array_pointer(&possible, i))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *lq_exchange_obstacle(const struct lq_policies *policies,

@@ -180,7 +180,10 @@ enum lq_status lq_policies_init(struct lq_policies *policies,
                                 const struct lq_live *live,
                                 struct lq_arena *arena)
 {
-    *policies = (struct lq_policies){.live = live};
+    *policies = (struct lq_policies){
+        .live = live,
+        .policies.reports = live,
+        .operator_policies = {.reports = live, .of_operator = true}};
     make_ready(live, &live->policies, arena, &policies->policies);
     make_ready(live, &live->operator_policies, arena,
                &policies->operator_policies);
@@ -242,6 +245,50 @@ static enum lq_match match(const struct lq_ready_policy *item,
     return found == LQ_MATCH_YES ? applies : found;
 }
 
+/* The policy that a queue or exchange reports, or NULL. */
+static const struct lq_ready_policy *
+reported_by(const struct lq_ready_policies *all, enum lq_target target,
+            const char *name)
+{
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(all->reports, name);
+    const struct lq_live_queue *const queue = lq_live_queue(all->reports, name);
+    const char *policy = NULL;
+
+    if (target != LQ_TARGET_EXCHANGE && queue) {
+        policy = all->of_operator ? queue->operator_policy : queue->policy;
+    } else if (target == LQ_TARGET_EXCHANGE && exchange && !all->of_operator) {
+        policy = exchange->policy;
+    }
+    return policy ? lq_map_get(&all->by_name, policy) : NULL;
+}
+
+/* The same among `count` candidates; NULL also if the report is out of date. */
+static const struct lq_live_policy *
+reported_winner(const struct lq_ready_policies *all, enum lq_target target,
+                const char *name, const size_t *candidates, size_t count)
+{
+    const struct lq_ready_policy *const winner =
+        count > 1 && all->reports ? reported_by(all, target, name) : NULL;
+
+    if (!winner || match(winner, target, name) != LQ_MATCH_YES) {
+        return NULL;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_ready_policy *const item = &all->items[candidates[i]];
+
+        if (item->policy->priority < winner->policy->priority) {
+            break;
+        }
+        if ((item->policy->is_planned ||
+             item->policy->priority > winner->policy->priority) &&
+            match(item, target, name) != LQ_MATCH_NO) {
+            return NULL;
+        }
+    }
+    return winner->policy;
+}
+
 static void find(const struct lq_ready_policies *policies,
                  enum lq_target target, const char *name, struct lq_winner *out)
 {
@@ -273,6 +320,13 @@ static void find(const struct lq_ready_policies *policies,
         } else if (found == LQ_MATCH_YES) {
             out->policy = item->policy;
         }
+    }
+    const struct lq_live_policy *const winner =
+        out->rival ? reported_winner(policies, target, name, candidates, count)
+                   : NULL;
+
+    if (winner) {
+        *out = (struct lq_winner){.policy = winner, .has_won_tie = true};
     }
 }
 
@@ -319,8 +373,13 @@ struct lq_array lq_policies_first_possible(const struct lq_ready_policies *all,
     const size_t count =
         all->index ? lq_pattern_index_find(all->index, name, &numbers) : 0;
     struct lq_array found = {.item_size = sizeof(void *)};
-    const struct lq_live_policy *sure = NULL;
+    const struct lq_live_policy *sure =
+        reported_winner(all, target, name, numbers, count);
 
+    if (sure) {
+        lq_array_add(&found, &sure, arena);
+        return found;
+    }
     for (size_t i = 0; i < count && found.count < most; ++i) {
         const struct lq_ready_policy *const item = &all->items[numbers[i]];
         const enum lq_match matches =
@@ -337,4 +396,15 @@ struct lq_array lq_policies_first_possible(const struct lq_ready_policies *all,
         lq_array_add(&found, &sure, arena);
     }
     return found;
+}
+
+bool lq_is_possible(const struct lq_array *possible,
+                    const struct lq_live_policy *policy)
+{
+    for (size_t i = 0; i < possible->count; ++i) {
+        if (lq_array_pointer(possible, i) == policy) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -47,6 +47,8 @@ struct lq_ready_policies {
     size_t count;
     struct lq_pattern_index *index; /* of `items`; NULL: there are none */
     struct lq_map by_name;          /* struct lq_ready_policy */
+    const struct lq_live *reports;  /* whose objects decide ties; or NULL */
+    bool of_operator;
 };
 
 struct lq_policies {
@@ -56,8 +58,10 @@ struct lq_policies {
 };
 
 /*
- * The policy that is in force. Among those of the greatest priority, a broker
- * takes the first in its own order, in which it also exports them.
+ * The policy that is in force. Of several with the greatest priority, it is the
+ * one that the queue or exchange reports, unless one of them is only planned.
+ * Otherwise the tie is open: `policy` and `rival` are then any two of
+ * lq_policies_first_possible(), and neither is the likelier.
  */
 struct lq_winner {
     const struct lq_live_policy *policy;   /* NULL: none, or unknown */
@@ -66,6 +70,7 @@ struct lq_winner {
     const struct lq_live_policy *rival;    /* matches, or may, with the same
                                               priority and another definition;
                                               or NULL */
+    bool has_won_tie; /* by the object's report, so `rival` is NULL */
 };
 
 /* A policy and an operator policy can be in force together. */
@@ -114,7 +119,7 @@ const struct lq_argument *lq_argument_of_key(const struct lq_queue *queue,
 
 /*
  * Lists the policies, or operator policies, that may be in force for a queue:
- * all of a tie, and the doubtful above them. NULL among them stands for none.
+ * all of an open tie, and the doubtful above them. NULL stands for none.
  */
 struct lq_array lq_policies_possible(const struct lq_policies *policies,
                                      bool of_operator,
@@ -126,5 +131,9 @@ struct lq_array lq_policies_first_possible(const struct lq_ready_policies *all,
                                            enum lq_target target,
                                            const char *name, size_t most,
                                            struct lq_arena *arena);
+
+/* Whether such a list has a policy. */
+bool lq_is_possible(const struct lq_array *possible,
+                    const struct lq_live_policy *policy);
 
 #endif

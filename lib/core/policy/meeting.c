@@ -3,7 +3,6 @@
 #include "core/base/text.h"
 #include "core/policy/during.h"
 #include "core/policy/own_policies.h"
-#include "core/policy/tie.h"
 #include "core/state/planned.h"
 
 void lq_meet(struct lq_array *meetings, const struct lq_meeting *met,
@@ -139,47 +138,172 @@ bool lq_is_policy_of_entry(const struct lq_live_policy *policy,
            lq_has_prefix(policy->name, LQ_OWN_POLICY_PREFIX);
 }
 
+struct lq_queue_facts lq_facts_of_name(const struct lq_policies *policies,
+                                       enum lq_target target, const char *name)
+{
+    const struct lq_live *const live = policies->live;
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(live, name);
+    const struct lq_live_queue *const queue = lq_live_queue(live, name);
+    struct lq_queue_facts facts = {
+        .broker = lq_version_of(live->version),
+        .target = target,
+        .in_force = lq_policies_find(policies, target, name)};
+
+    if (target == LQ_TARGET_EXCHANGE && exchange) {
+        facts.arguments = &exchange->arguments;
+    } else if (target != LQ_TARGET_EXCHANGE && queue) {
+        facts.arguments = &queue->arguments;
+    }
+    return facts;
+}
+
+bool lq_lacks_setting(const struct lq_queue_facts *actual,
+                      const struct lq_live_policy *wanted,
+                      struct lq_arena *arena)
+{
+    struct lq_queue_facts expected = *actual;
+
+    expected.in_force.policy.policy = wanted;
+    for (size_t i = 0; i < wanted->definition.count; ++i) {
+        const char *const key = wanted->definition.items[i].key;
+        const char *const argument = actual->target == LQ_TARGET_EXCHANGE
+                                         ? key
+                                         : lq_format(arena, "x-%s", key);
+        const struct lq_setting meant = lq_setting_of(&expected, argument);
+        const struct lq_setting found = lq_setting_of(actual, argument);
+
+        if (!lq_policy_key_is_for(key, actual->target) ||
+            meant.policy != wanted ||
+            (meant.number >= 0 && meant.number == found.number)) {
+            continue;
+        }
+        if (!found.value ||
+            !lq_str_equal(found.value->text, meant.value->text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether `wanted` would give an object an argument's setting that it lacks. */
+static bool is_lost(struct lq_queue_facts facts,
+                    const struct lq_live_policy *wanted, const char *argument)
+{
+    const bool is_set = lq_setting_of(&facts, argument).value;
+
+    facts.in_force.policy.policy = wanted;
+    return !is_set && lq_setting_of(&facts, argument).value;
+}
+
+/* Whether messages lose the way out of an object that `wanted` gives them. */
+static bool loses_route(const struct lq_live *live, const char *name,
+                        const struct lq_queue_facts *facts,
+                        const struct lq_live_policy *wanted)
+{
+    const bool is_exchange = facts->target == LQ_TARGET_EXCHANGE;
+    const struct lq_live_argument *const route = lq_live_argument(
+        &wanted->definition,
+        is_exchange ? "alternate-exchange" : "dead-letter-exchange");
+    const bool has_key =
+        lq_live_argument(&wanted->definition, "dead-letter-routing-key") ||
+        lq_setting_of(facts, "x-dead-letter-routing-key").value;
+
+    /* a policy for everything also matches the end of its own route */
+    if (is_exchange) {
+        return route && !lq_str_equal(route->text, name) &&
+               is_lost(*facts, wanted, route->key);
+    }
+    for (const struct lq_live_binding *at = lq_live_bindings_to(live, name);
+         route && !has_key && at; at = at->next) {
+        if (lq_str_equal(at->source, route->text)) {
+            return false;
+        }
+    }
+    return is_lost(*facts, wanted, "x-dead-letter-exchange") ||
+           is_lost(*facts, wanted, "x-dead-letter-routing-key") ||
+           (route && is_lost(*facts, wanted, "x-message-ttl"));
+}
+
+/* So many policies of one tie are compared, to keep the work linear. */
+#define MOST_TIED 8
+
 struct rival_search {
     struct lq_arena *arena;
     struct lq_policies defined;
-    struct lq_policies others;
-    struct lq_policies all; /* of the broker */
+    struct lq_policies future; /* those of the broker, once `defined` are set */
     struct lq_array meetings;
+    bool is_undeclared; /* the files lack the queue at hand */
 };
+
+/* Adds a meeting if it matters that `met.other` takes the place of `own`. */
+static void judge(struct rival_search *search, struct lq_meeting met,
+                  struct lq_queue_facts facts, const struct lq_live_policy *own)
+{
+    const bool is_defined = lq_policy_named(&search->defined, met.other->name);
+    const bool is_tie = met.other->priority <= own->priority;
+    const bool is_open = facts.in_force.policy.doubtful ||
+                         (is_tie && facts.in_force.policy.rival);
+    const struct lq_ready_policy *const ready =
+        lq_map_get(&search->defined.policies.by_name, own->name);
+
+    facts.in_force.policy.policy = met.other;
+    if (is_tie && !lq_lacks_setting(&facts, own, search->arena)) {
+        return;
+    }
+    const bool is_cut =
+        loses_route(search->future.live, met.queue, &facts, own);
+
+    if (search->is_undeclared &&
+        (!is_cut || lq_is_migration_policy(met.other) ||
+         lq_has_prefix(met.other->name, LQ_OWN_POLICY_PREFIX))) {
+        return;
+    }
+    /* of two tied policies of the files, one always loses its settings */
+    if (search->is_undeclared || (is_defined && !is_cut)) {
+        met.kind = is_open ? LQ_POLICY_UNDECIDED : LQ_POLICY_OUTRANKED;
+    } else {
+        met.kind = is_open ? LQ_POLICY_MAYBE : LQ_POLICY_RIVAL;
+    }
+    met.own = ready->index;
+    /* an open tie on a declared object has a finding of its own */
+    if (search->is_undeclared || met.kind != LQ_POLICY_UNDECIDED) {
+        lq_meet(&search->meetings, &met, search->arena);
+    }
+}
 
 static void check_object(struct rival_search *search, enum lq_target target,
                          const char *name, const struct lq_logical *logical)
 {
+    const struct lq_queue_facts facts =
+        lq_facts_of_name(&search->future, target, name);
+    const struct lq_winner *const found = &facts.in_force.policy;
     struct lq_meeting met = {.queue = name,
                              .of_exchanges = target == LQ_TARGET_EXCHANGE};
-    struct lq_in_force defined = {0};
-    const struct lq_in_force others =
-        lq_policies_find(&search->others, target, name);
 
-    if (others.policy.policy || others.policy.doubtful) {
-        defined = lq_policies_find(&search->defined, target, name);
-    }
-    if (defined.policy.policy) {
-        met.other =
-            lq_rival_of(&others.policy, defined.policy.policy, &met.kind);
-    }
-    if (met.other && met.kind == LQ_POLICY_MAYBE) {
-        const struct lq_live_policy *const winner =
-            lq_tie_lost_to(&search->all, defined.policy.policy, target, name);
-
-        if (winner && !lq_policy_named(&search->defined, winner->name)) {
-            met.other = winner;
-            met.kind = LQ_POLICY_RIVAL;
-        }
-    }
-    if (!met.other || lq_is_policy_of_entry(met.other, logical)) {
+    if (!found->doubtful && !found->rival && !found->has_won_tie &&
+        (!found->policy ||
+         lq_policy_named(&search->defined, found->policy->name))) {
         return;
     }
-    while (lq_live_policy_at(&search->defined.live->policies, met.own) !=
-           defined.policy.policy) {
-        ++met.own;
+    if (!lq_policies_find(&search->defined, target, name).policy.policy) {
+        return;
     }
-    lq_meet(&search->meetings, &met, search->arena);
+    const struct lq_array wanted = lq_policies_first_possible(
+        &search->defined.policies, target, name, MOST_TIED, search->arena);
+    const struct lq_array winners = lq_policies_first_possible(
+        &search->future.policies, target, name, MOST_TIED, search->arena);
+
+    for (size_t i = 0; i < winners.count; ++i) {
+        met.other = lq_array_pointer(&winners, i);
+        if (!met.other || lq_is_retirement_policy(met.other) ||
+            lq_is_policy_of_entry(met.other, logical)) {
+            continue;
+        }
+        for (size_t k = 0; k < wanted.count; ++k) {
+            judge(search, met, facts, lq_array_pointer(&wanted, k));
+        }
+    }
 }
 
 struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
@@ -187,21 +311,22 @@ struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
                                       struct lq_arena *arena)
 {
     const struct lq_live defined = lq_live_as_defined(live, plan, arena);
-    const struct lq_map names = lq_policy_index(&defined, arena);
-    const struct lq_live others = lq_live_without_policies(live, &names, arena);
+    const struct lq_live future =
+        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
     struct rival_search search = {.arena = arena};
+    struct lq_map declared = {.arena = arena};
 
     lq_array_init(&search.meetings, sizeof(struct lq_meeting));
-    if (plan->policy_count == 0 || others.policies.count == 0) {
+    if (plan->policy_count == 0 || future.policies.count < 2) {
         return search.meetings;
     }
     lq_arena_note(arena, lq_policies_init(&search.defined, &defined, arena));
-    lq_arena_note(arena, lq_policies_init(&search.others, &others, arena));
-    lq_arena_note(arena, lq_policies_init(&search.all, live, arena));
+    lq_arena_note(arena, lq_policies_init(&search.future, &future, arena));
     for (size_t i = 0; i < plan->queue_count && !arena->failed; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
 
         if (queue->ownership != LQ_EXTERNAL) {
+            lq_map_keep(&declared, queue->name, queue);
             check_object(&search, lq_target_on(live, queue), queue->name,
                          queue->logical);
         }
@@ -212,6 +337,16 @@ struct lq_array lq_meetings_outranked(const struct lq_topology *plan,
         if (exchange->ownership != LQ_EXTERNAL) {
             check_object(&search, LQ_TARGET_EXCHANGE, exchange->name,
                          exchange->logical);
+        }
+    }
+    search.is_undeclared = true;
+    for (size_t i = 0; !plan->whole && i < live->queues.count && !arena->failed;
+         ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (!lq_map_get(&declared, queue->name)) {
+            check_object(&search, lq_target_of_type(queue->type), queue->name,
+                         NULL);
         }
     }
     return search.meetings;

@@ -11,6 +11,8 @@ enum lq_meeting_kind {
     LQ_POLICY_STRANGER,  /* it has our name, for a queue that is not planned */
     LQ_POLICY_LEFTOVER,  /* the same, but the plan once had that queue */
     LQ_POLICY_DISPLACED, /* the other will no longer be in force */
+    LQ_POLICY_OUTRANKED, /* the other is in force, but that is no drift */
+    LQ_POLICY_UNDECIDED, /* the same if the other has won an open tie */
 };
 
 struct lq_meeting {
@@ -69,10 +71,19 @@ struct lq_live lq_live_as_defined(const struct lq_live *live,
 bool lq_is_policy_of_entry(const struct lq_live_policy *policy,
                            const struct lq_logical *logical);
 
+/* The facts of a queue or exchange; without arguments if the state lacks it. */
+struct lq_queue_facts lq_facts_of_name(const struct lq_policies *policies,
+                                       enum lq_target target, const char *name);
+
+/* Whether `wanted` would put a value in force that an object does not have. */
+bool lq_lacks_setting(const struct lq_queue_facts *actual,
+                      const struct lq_live_policy *wanted,
+                      struct lq_arena *arena);
+
 /*
- * Lists where a policy that the files lack outranks one of their definitions,
- * or may, on an object that they declare. A tie is LQ_POLICY_RIVAL only by
- * lq_tie_lost_to(). `own` is an index into the plan's policies.
+ * Lists where another policy is, or may be, in force instead of a policy of the
+ * files once these are set. On a queue that they do not declare, only a lost
+ * dead-letter route counts. `own` is an index into the plan's policies.
  * A lack of memory is noted in `arena`.
  */
 struct lq_array lq_meetings_outranked(const struct lq_topology *plan,

@@ -569,6 +569,13 @@ static struct replacement replacement_of(struct lq_replace_query *query,
     return it;
 }
 
+static bool harms_temporary(struct replacement *it)
+{
+    return deleting_setting(it) || lowest_length(it) ||
+           temporary_drops_head(it) ||
+           lq_policy_federates(it->temporary.in_force.policy.policy);
+}
+
 bool lq_temporary_needs_policy(struct lq_replace_query *query,
                                const struct lq_queue *planned)
 {
@@ -576,9 +583,14 @@ bool lq_temporary_needs_policy(struct lq_replace_query *query,
 
     it.temporary.in_force.operator_policy = (struct lq_winner){.policy = NULL};
     it.before = it.after; /* what arrives may need the room of the new queue */
-    return deleting_setting(&it) || lowest_length(&it) ||
-           temporary_drops_head(&it) ||
-           lq_policy_federates(it.temporary.in_force.policy.policy);
+    const struct lq_array possible = lq_policies_first_possible(
+        &query->after->policies, it.temporary.target, it.temporary_name,
+        it.temporary.in_force.policy.rival ? SIZE_MAX : 0, it.arena);
+
+    for (size_t i = 0; i < possible.count && !harms_temporary(&it); ++i) {
+        it.temporary.in_force.policy.policy = lq_array_pointer(&possible, i);
+    }
+    return harms_temporary(&it);
 }
 
 /*

@@ -65,16 +65,23 @@ static bool is_own(const struct lq_live_policy *policy, const char *policy_name)
     return policy && lq_own_policies_had(&own, policy->name);
 }
 
-/* Whether one of the plan's policies is, or may be, in force for a queue. */
-static bool has_own_policy(const struct lq_policies *policies,
-                           const struct lq_policy_wants *wants,
-                           const char *queue)
+/* The plan's policy that is, or may be, in force for a queue; or NULL. */
+static const struct lq_live_policy *
+own_policy_of(const struct lq_policies *policies, const char *policy_name,
+              const char *queue)
 {
-    const struct lq_winner winner =
-        lq_policies_find(policies, LQ_TARGET_QUORUM, queue).policy;
+    struct lq_ready_policies all = policies->policies;
 
-    return is_own(winner.policy, wants->name) ||
-           is_own(winner.rival, wants->name) || winner.doubtful;
+    all.reports = NULL; /* a policy that has lost a tie must keep its queues */
+    const struct lq_array possible = lq_policies_first_possible(
+        &all, LQ_TARGET_QUORUM, queue, SIZE_MAX, policies->live->arena);
+
+    for (size_t i = 0; i < possible.count; ++i) {
+        if (is_own(lq_array_pointer(&possible, i), policy_name)) {
+            return lq_array_pointer(&possible, i);
+        }
+    }
+    return NULL;
 }
 
 const struct lq_live_policy *
@@ -84,10 +91,9 @@ lq_policy_of_listed(const struct lq_policies *policies,
 {
     const struct lq_live *const live = policies->live;
     const struct lq_live_policy *const policy =
-        lq_policies_find(policies, LQ_TARGET_QUORUM, queue).policy.policy;
+        own_policy_of(policies, policy_name, queue);
 
-    if (!is_own(policy, policy_name) ||
-        lq_owner_lists(live, plan->owner, LQ_LINE_RETIRED, queue) ||
+    if (!policy || lq_owner_lists(live, plan->owner, LQ_LINE_RETIRED, queue) ||
         lq_queue_removal(plan, LQ_RETIRE, live->vhost, queue) ||
         lq_queue_removal(plan, LQ_FORGET, live->vhost, queue)) {
         return NULL;
@@ -170,7 +176,9 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
         if (lq_str_equal_or_null(queue->type, "quorum") &&
             (is_unlisted(&names, queue->name, &retained) ||
              has_left(&names, live, queue->name, &retained)) &&
-            has_own_policy(&policies, wants, queue->name)) {
+            (own_policy_of(&policies, wants->name, queue->name) ||
+             lq_policies_find(&policies, LQ_TARGET_QUORUM, queue->name)
+                 .policy.doubtful)) {
             lq_array_add(&found, &retained, arena);
         }
     }

@@ -1,6 +1,7 @@
 #include "core/policy/transition.h"
 
 #include "core/base/pattern_index.h"
+#include "core/policy/difference.h"
 #include "core/state/planned.h"
 
 #include <math.h>
@@ -30,19 +31,34 @@ struct lq_live lq_live_without_policies(const struct lq_live *live,
     return out;
 }
 
+const struct lq_live_policy *
+lq_policy_once_set(const struct lq_policy *wanted,
+                   const struct lq_live_policy *present, struct lq_arena *arena)
+{
+    return present && lq_policy_differences(wanted, present, arena).count == 0
+               ? present
+               : lq_live_policy_of(wanted, arena);
+}
+
 struct lq_live lq_live_with_policies(const struct lq_live *live,
                                      const struct lq_policy *list, size_t count,
                                      struct lq_arena *arena)
 {
-    const struct lq_topology policies = {.policies = list,
-                                         .policy_count = count};
-    struct lq_live defined;
+    const struct lq_map present = lq_policy_index(live, arena);
+    struct lq_map names = {.arena = arena};
     struct lq_live future = *live;
 
-    lq_arena_note(arena, lq_live_of(&policies, arena, &defined));
-    struct lq_map names = lq_policy_index(&defined, arena);
     future.arena = arena;
-    future.policies = defined.policies;
+    lq_array_init(&future.policies, sizeof(void *));
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_live_policy *const policy = lq_policy_once_set(
+            &list[i], lq_map_get(&present, list[i].name), arena);
+
+        if (policy) {
+            lq_map_keep(&names, policy->name, policy);
+            lq_array_add(&future.policies, &policy, arena);
+        }
+    }
     add_policies(&future, live, &names);
     return future;
 }
@@ -90,7 +106,10 @@ static void add_missing(struct lq_live *to, const struct lq_live *from)
     }
 }
 
-/* As lq_live_of(); a queue without a type gets the default type of `live`. */
+/*
+ * As lq_live_of(). A queue without a type gets the default type of `live`, and
+ * each queue reports the policies that it reports there.
+ */
 static enum lq_status planned_in(const struct lq_topology *plan,
                                  const struct lq_live *live,
                                  struct lq_arena *arena, struct lq_live *out)
@@ -98,10 +117,20 @@ static enum lq_status planned_in(const struct lq_topology *plan,
     if (lq_live_of(plan, arena, out) != LQ_OK) {
         return LQ_NOMEM;
     }
-    for (size_t i = 0; live->default_queue_type && i < plan->queue_count; ++i) {
-        if (!lq_queue_type_name(&plan->queues[i])) {
-            lq_live_queue(out, plan->queues[i].name)->type =
-                live->default_queue_type;
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+        const struct lq_live_queue *now = lq_live_queue(live, queue->name);
+        struct lq_live_queue *const then = lq_live_queue(out, queue->name);
+
+        if (live->default_queue_type && !lq_queue_type_name(queue)) {
+            then->type = live->default_queue_type;
+        }
+        if (!now && queue->renamed_from) {
+            now = lq_live_queue(live, queue->renamed_from);
+        }
+        if (now) {
+            then->policy = now->policy;
+            then->operator_policy = now->operator_policy;
         }
     }
     return LQ_OK;
@@ -122,6 +151,14 @@ enum lq_status lq_live_as_planned(const struct lq_topology *plan,
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         if (plan->exchanges[i].ownership != LQ_EXTERNAL) {
             lq_live_add_planned_exchange(out, &plan->exchanges[i]);
+        }
+        const struct lq_live_exchange *const now =
+            lq_live_exchange(live, plan->exchanges[i].name);
+        struct lq_live_exchange *const then =
+            lq_map_get(&out->exchange_index, plan->exchanges[i].name);
+
+        if (now && then) {
+            then->policy = now->policy;
         }
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {

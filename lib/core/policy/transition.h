@@ -93,4 +93,13 @@ enum lq_status lq_live_as_planned(const struct lq_topology *plan,
                                   struct lq_arena *arena,
                                   struct lq_live *out) LQ_CHECK;
 
+/*
+ * What a broker holds once `wanted` is set: `present`, which may be NULL, if
+ * that needs no write. NULL when out of memory.
+ */
+const struct lq_live_policy *
+lq_policy_once_set(const struct lq_policy *wanted,
+                   const struct lq_live_policy *present,
+                   struct lq_arena *arena);
+
 #endif

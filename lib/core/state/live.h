@@ -83,6 +83,7 @@ struct lq_live_queue {
     uint64_t shovels;     /* its consumers on the broker that are shovels */
 
     const char *policy; /* in force, by name; NULL: none, or not shown */
+    const char *operator_policy; /* the same */
 };
 
 /* The name under which the broker can count the messages of a queue now. */
@@ -126,6 +127,8 @@ struct lq_live_policy {
     enum lq_live_scope scope;
     double priority; /* the greatest that matches wins */
     struct lq_live_arguments definition;
+    bool is_planned; /* not set yet, so no object's report takes it into account
+                      */
 };
 
 /* One end of a dynamic shovel that names a queue or an exchange. */
@@ -168,7 +171,7 @@ struct lq_live {
     bool has_max_connections; /* the same; only lq_live_ask_limits() reads it */
     uint64_t max_connections;
     bool shows_internal; /* an exchange was listed with that member */
-    bool sorts_policies; /* by name, so their order does not decide a tie */
+    bool assumes_worst;  /* for lint: each possible winner of a tie counts */
     const char *const *exchange_types;   /* up to a NULL; NULL: unknown */
     enum lq_live_flag permits_transient; /* non-exclusive queues */
     enum lq_live_flag permits_locator;   /* queue-master-locator */

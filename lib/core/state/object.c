@@ -174,13 +174,14 @@ static void expect_added(struct lq_intake *intake, const json_t *object,
     }
 }
 
-/* The name of the policy that a listed queue or exchange reports, or NULL. */
-static const char *take_policy_name(struct lq_intake *intake,
-                                    const json_t *object)
+/* Takes the name of a policy, if a listed queue or exchange reports one. */
+static void take_reported(struct lq_intake *intake, const json_t *object,
+                          const char *key, const char **name)
 {
-    return *lq_json_get_text(object, "policy", "")
-               ? take_name(intake, object, "policy")
-               : NULL;
+    /* statistics are read last, and are older than a list */
+    if (!*name && *lq_json_get_text(object, key, "")) {
+        *name = take_name(intake, object, key);
+    }
 }
 
 void lq_read_exchange(struct lq_intake *intake, const json_t *object,
@@ -204,7 +205,7 @@ void lq_take_exchange(struct lq_intake *intake, const json_t *object)
 
     if (item) {
         lq_read_exchange(intake, object, item);
-        item->policy = take_policy_name(intake, object);
+        take_reported(intake, object, "policy", &item->policy);
     }
     if (lq_check_ok(&intake->check)) {
         intake->live->shows_internal |=
@@ -262,7 +263,9 @@ void lq_take_queue(struct lq_intake *intake, const json_t *object)
 
     if (item) {
         lq_read_queue(intake, object, item);
-        item->policy = take_policy_name(intake, object);
+        take_reported(intake, object, "policy", &item->policy);
+        take_reported(intake, object, "operator_policy",
+                      &item->operator_policy);
     }
     if (lq_check_ok(&intake->check)) {
         expect_added(intake, object, lq_live_add_queue(intake->live, item));
@@ -341,6 +344,8 @@ void lq_take_figures(struct lq_intake *intake, const json_t *object)
         return;
     }
     queue->down |= is_down(object);
+    take_reported(intake, object, "policy", &queue->policy);
+    take_reported(intake, object, "operator_policy", &queue->operator_policy);
     if (messages && consumers) {
         queue->messages = take_count(intake, object, "messages");
         queue->consumers = take_count(intake, object, "consumers");

@@ -200,7 +200,8 @@ struct lq_live_policy *lq_live_policy_of(const struct lq_policy *policy,
         .pattern = policy->pattern,
         .scope = lq_live_scope_of(policy->apply_to),
         .priority = (double)policy->priority,
-        .definition = lq_live_table_of(policy->keys, policy->key_count, arena)};
+        .definition = lq_live_table_of(policy->keys, policy->key_count, arena),
+        .is_planned = true};
 
     return lq_clone(arena, &item, sizeof(item));
 }

@@ -112,6 +112,7 @@ static const char *const code_names[CODE_COUNT] = {
     "queue-lacks-members",
     "queue-lacks-messages",
     "defined-policy-deletes",
+    "policy-outranked",
 };
 
 static void keeps_the_names_that_programs_rely_on(void **state)

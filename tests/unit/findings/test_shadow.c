@@ -377,10 +377,12 @@ static void reports_each_doubt_once(void **state)
         "policy-unverified c - - - unknown",
         "policy-unverified c - - - invalid*",
         "policy-tie-unverified k - - - rival",
-        "policy-key-unverified k federation-upstream-set - all first",
         "queue-shadowed k max-length 100000 5 first",
+        "queue-shadowed k max-length 100000 4 rival",
         "queue-shadowed k.retry.v2.1000ms max-length 10000 5 first",
+        "queue-shadowed k.retry.v2.1000ms max-length 10000 4 rival",
         "queue-shadowed k.dlq.v2 max-length 5000 5 first",
+        "queue-shadowed k.dlq.v2 max-length 5000 4 rival",
     };
     struct scene scene;
 
@@ -391,7 +393,7 @@ static void reports_each_doubt_once(void **state)
     add_policy(&scene.live, "rival ^k", 1, "max-length=4");
     add_operator_policy(&scene.live, "invalid (", 0, "expires=1");
     assert_findings(&scene, lines, COUNT(lines));
-    assert_int_equal(scene.diff.counts[LILYQ_UNVERIFIED], 4);
+    assert_int_equal(scene.diff.counts[LILYQ_UNVERIFIED], 3);
 }
 
 /* The names of the queues that lose messages by the findings. */
@@ -595,20 +597,40 @@ static void finds_that_a_forgotten_policy_displaces_one_of_ours(void **state)
     static const char *const outranked[] = {
         "forgotten-policy-in-force k expires - 5 b",
         "policy-shadowed a - - - b"};
-    static const char *const tied[] = {
-        "policy-tie-unverified k - - - a",
-        "forgotten-policy-in-force k expires - 5 b",
-        "policy-shadowed a - - - b"};
     struct scene scene;
 
     open_scene(&scene, *state);
     struct lq_live_policy *const theirs =
         add_policy(&scene.live, "b ^k$", 1, "expires=5");
-    put_in_files(&scene, add_policy(&scene.live, "a ^k$", 0, "message-ttl=5"));
+    put_in_files(
+        &scene, add_policy(&scene.live, "a ^k$", 0, "consumer-timeout=900000"));
     forget(&scene, "b", NULL);
     assert_findings(&scene, outranked, 2);
     theirs->priority = 0;
-    assert_findings(&scene, tied, 3);
+    assert_finding(&scene, "policy-tie-unverified k - - - b");
+    lq_live_queue(&scene.live, "k")->policy = "b";
+    assert_findings(&scene, outranked, 2);
+    lq_live_queue(&scene.live, "k")->policy = "a";
+    assert_nothing(&scene);
+}
+
+static void asks_a_queue_for_its_operator_policy(void **state)
+{
+    static const char *const worst[] = {"policy-tie-unverified k - - - b*",
+                                        "queue-shadowed k expires - 5 c*"};
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    add_operator_policy(&scene.live, "a ^k$", 0, "max-length=999998");
+    add_operator_policy(&scene.live, "b ^k$", 0, "max-length=999999");
+    add_operator_policy(&scene.live, "c ^k$", 0, "expires=5");
+    assert_finding(&scene, worst[0]);
+    scene.live.assumes_worst = true;
+    assert_findings(&scene, worst, 2);
+    lq_live_queue(&scene.live, "k")->operator_policy = "c";
+    assert_finding(&scene, worst[1]);
+    lq_live_queue(&scene.live, "k")->operator_policy = "b";
+    assert_nothing(&scene);
 }
 
 static void finds_an_anchor_that_hides_an_alternate_exchange(void **state)
@@ -693,6 +715,7 @@ int main(void)
         TEST(says_nothing_if_everything_is_external),
         TEST(checks_what_is_not_declared_yet_too),
         TEST(reports_each_doubt_once),
+        TEST(asks_a_queue_for_its_operator_policy),
         TEST(knows_which_policies_take_messages_away),
         TEST(keeps_what_classic_queues_hold_whatever_a_policy_drops),
         TEST(advises_in_one_sentence_on_every_key),

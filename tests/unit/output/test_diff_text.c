@@ -172,8 +172,8 @@ static void policies_are_named_with_what_they_do(void **state)
                         "'p\\x0a', plan says 2\n"
                         "  ? queue 'orders.created': operator policy 'p\\x0a' "
                         "may be in force\n"
-                        "  ? queue 'orders.created': policy 'p\\x0a' has the "
-                        "same priority as the one in force\n");
+                        "  ? queue 'orders.created': policy 'p\\x0a' ties with "
+                        "another, and may be in force\n");
 }
 
 static void changes_show_the_old_and_the_new_value(void **state)

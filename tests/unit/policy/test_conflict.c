@@ -142,7 +142,8 @@ static void refuses_where_another_of_a_higher_priority_would_win(void **state)
     assert_string_equal(
         scene.steps[0].conflict,
         "the policy 'all' of priority 6 would be in force for queue 'k' and 1 "
-        "other, and not this one of priority 5; use a higher '--priority', or "
+        "other, and not this one of priority 5; raise 'policy_priority' or "
+        "'--priority', or "
         "exclude those queues from the other policy's pattern");
     assert_non_null(strstr(scene.steps[1].conflict, "for queue 'k.dlq.v2',"));
     assert_int_equal(scene.fixture->diags.error_count, 2);

@@ -1,81 +1,113 @@
-#include "core/policy/tie.h"
+#include "core/policy/meeting.h"
+#include "core/state/planned.h"
 
 #include "../loss/loss_fixture.h"
 
 #define ROUTE "dead-letter-exchange=x"
 #define OTHER "queue-version=2"
 
-/* The policies "ours" and "theirs" match the object "a" with priority 0. */
+#define NONE (-1)
+#define DRIFT LQ_POLICY_RIVAL
+
+/* The policies "ours" and "theirs" match the object "a". */
 struct tie_case {
     const char *ours;
     const char *theirs;
-    const char *arguments; /* NULL: the object is missing */
-    bool is_lost;
-    bool lists_ours_first;
-    bool is_sorted;
-    bool is_exchange;
+    const char *arguments;
     const char *reported;
+    int kind;     /* of the meeting of "ours", or NONE */
+    int priority; /* of "theirs" */
+    bool is_exchange;
+    bool has_both;  /* the files have "theirs" too */
+    bool is_edited; /* they give "ours" another pattern */
+    bool is_undeclared;
 };
 
-static bool is_lost(const struct tie_case *about, struct lq_arena *arena)
+static int meeting_of(const struct tie_case *about, bool lists_ours_first,
+                      struct lq_arena *arena)
 {
     struct lq_live live = empty_vhost(arena);
     struct lq_live_exchange exchange = {"a", .policy = about->reported};
-    struct lq_live_policy *ours = NULL;
-    struct lq_policies policies;
+    struct lq_live_policy *ours =
+        lists_ours_first ? add_policy(&live, "ours a", 0, about->ours) : NULL;
+    struct lq_live_policy *const theirs =
+        add_policy(&live, "theirs .*", about->priority, about->theirs);
 
-    if (about->lists_ours_first) {
-        ours = add_policy(&live, "ours a", 0, about->ours);
-    }
-    add_policy(&live, "theirs .*", 0, about->theirs)->scope = LQ_LIVE_ALL;
     if (!ours) {
         ours = add_policy(&live, "ours a", 0, about->ours);
     }
-    ours->scope = LQ_LIVE_ALL;
-    live.sorts_policies = about->is_sorted;
+    ours->scope = theirs->scope = LQ_LIVE_ALL;
     if (about->is_exchange) {
         exchange.arguments = definition_of(arena, about->arguments);
         assert_int_equal(lq_live_add_exchange(&live, &exchange), LQ_OK);
-    } else if (about->arguments) {
+    } else {
         put_queue(&live, "a", "quorum", about->arguments)->policy =
             about->reported;
     }
-    assert_int_equal(lq_policies_init(&policies, &live, arena), LQ_OK);
-    return lq_tie_lost_to(&policies, ours,
-                          about->is_exchange ? LQ_TARGET_EXCHANGE
-                                             : LQ_TARGET_QUORUM,
-                          "a") != NULL;
+    struct lq_policy policies[] = {lq_planned_policy_of(ours, arena),
+                                   lq_planned_policy_of(theirs, arena)};
+    const struct lq_topology plan = {
+        .exchanges = &(struct lq_exchange){.name = "a",
+                                           .ownership = LQ_FRAMEWORK_MANAGED},
+        .exchange_count = about->is_exchange,
+        .queues =
+            &(struct lq_queue){.name = "a", .ownership = LQ_FRAMEWORK_MANAGED},
+        .queue_count = !about->is_exchange && !about->is_undeclared,
+        .policies = policies,
+        .policy_count = about->has_both ? 2 : 1};
+
+    if (about->is_edited) {
+        policies[0].pattern = "^a";
+    }
+    const struct lq_array meetings = lq_meetings_outranked(&plan, &live, arena);
+    const struct lq_meeting *const met = meetings.items;
+
+    return meetings.count > 0 && met->own == 0 ? (int)met->kind : NONE;
 }
 
 static void finds_the_ties_that_take_a_setting_away(void **state)
 {
     static const struct tie_case cases[] = {
-        {ROUTE, OTHER, "", .is_lost = true},
-        {ROUTE, "dead-letter-exchange=y", "", .is_lost = true},
-        {ROUTE, ROUTE " " OTHER, "", .is_lost = false},
-        {ROUTE, OTHER, "x-dead-letter-exchange=y", .is_lost = false},
-        {"max-length=5", OTHER, "x-max-length=9", .is_lost = true},
-        {"max-length=5", OTHER, "x-max-length=5", .is_lost = false},
-        {"delivery-limit=-1", OTHER, "", .is_lost = true},
-        {"delivery-limit=20", OTHER, "", .is_lost = false},
-        {"alternate-exchange=x", OTHER, "", .is_lost = false},
-        {"alternate-exchange=x", OTHER, "", true, .is_exchange = true},
-        {"alternate-exchange=x", OTHER, "alternate-exchange=y", false,
+        {ROUTE, OTHER, "", "theirs", .kind = DRIFT},
+        {ROUTE, "dead-letter-exchange=y", "", "theirs", .kind = DRIFT},
+        {ROUTE, ROUTE " " OTHER, "", "theirs", .kind = NONE},
+        {ROUTE, OTHER, "x-dead-letter-exchange=y", "theirs", .kind = NONE},
+        {"max-length=5", OTHER, "x-max-length=9", "theirs", .kind = DRIFT},
+        {"max-length=5", OTHER, "x-max-length=5", "theirs", .kind = NONE},
+        {"delivery-limit=-1", OTHER, "", "theirs", .kind = DRIFT},
+        {"delivery-limit=20", OTHER, "", "theirs", .kind = NONE},
+        {"alternate-exchange=x", OTHER, "", "theirs", .kind = NONE},
+        {"alternate-exchange=x", OTHER, "", "theirs", DRIFT,
          .is_exchange = true},
-        {"federation-upstream=u", OTHER, "", true, .is_exchange = true},
-        {ROUTE, OTHER, "", false, .is_exchange = true},
+        {"alternate-exchange=x", OTHER, "alternate-exchange=y", "theirs", NONE,
+         .is_exchange = true},
+        {"federation-upstream=u", OTHER, "", "theirs", DRIFT,
+         .is_exchange = true},
+        {ROUTE, OTHER, "", "theirs", NONE, .is_exchange = true},
         /* which policy has won */
-        {ROUTE, OTHER, NULL, .is_lost = false},
-        {ROUTE, OTHER, "", false, .lists_ours_first = true},
-        {ROUTE, OTHER, "", false, .is_sorted = true},
-        {ROUTE, OTHER, "", false, .is_sorted = true, .reported = "ours"},
-        {ROUTE, OTHER, "", true, .lists_ours_first = true, .is_sorted = true,
-         .reported = "theirs"},
+        {ROUTE, OTHER, "", "ours", .kind = NONE},
+        {ROUTE, OTHER, "", NULL, .kind = LQ_POLICY_MAYBE},
+        {ROUTE, OTHER, "", "deleted", .kind = LQ_POLICY_MAYBE},
+        {ROUTE, OTHER, "", "ours", LQ_POLICY_MAYBE, .is_edited = true},
+        {ROUTE, OTHER, "", "ours", DRIFT, .priority = 1},
+        /* both are in the files */
+        {ROUTE, OTHER, "", "theirs", DRIFT, .has_both = true},
+        {ROUTE, OTHER, "", NULL, LQ_POLICY_MAYBE, .has_both = true},
+        {"max-length=5", ROUTE, "", "theirs", LQ_POLICY_OUTRANKED,
+         .has_both = true},
+        {ROUTE, OTHER, "", "theirs", NONE, 1, .has_both = true},
+        /* an application declares the queue */
+        {ROUTE, OTHER, "", NULL, LQ_POLICY_OUTRANKED, 1, .is_undeclared = true},
+        {ROUTE, OTHER, "", NULL, LQ_POLICY_UNDECIDED, .is_undeclared = true},
+        {ROUTE, "dead-letter-exchange=y", "", NULL, NONE, 1,
+         .is_undeclared = true},
+        {"max-length=5", OTHER, "", NULL, NONE, 1, .is_undeclared = true},
     };
     struct fixture *const fixture = *state;
 
     for (size_t i = 0; i < COUNT(cases); ++i) {
-        if (is_lost(&cases[i], &fixture->arena) != cases[i].is_lost) {
+        if (meeting_of(&cases[i], false, &fixture->arena) != cases[i].kind ||
+            meeting_of(&cases[i], true, &fixture->arena) != cases[i].kind) {
             fail_msg("case %zu", i);
         }
     }
