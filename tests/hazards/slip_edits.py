@@ -4,7 +4,7 @@ import copy
 import re
 from dataclasses import dataclass
 
-from slip_topologies import DLK, DLX, TTL, Topology, policy
+from slip_topologies import ALTERNATE, DLK, DLX, TTL, Topology, policy
 
 SECTIONS = {"exchanges": "exchange", "queues": "queue", "bindings": "binding", "policies": "policy"}
 
@@ -32,9 +32,13 @@ def misspelt(text):
     return edited if count else f"{text}a"
 
 
+def _settings_member(subject):
+    return "definition" if "definition" in subject else "arguments"
+
+
 def _setting_edits(subject):
     """Yield (kind, detail, changed members) for the arguments or the definition of an object."""
-    member = "definition" if "definition" in subject else "arguments"
+    member = _settings_member(subject)
     settings = subject[member]
     for key, value in settings.items():
         others = {other: settings[other] for other in settings if other != key}
@@ -42,6 +46,32 @@ def _setting_edits(subject):
         yield "misspell setting", key, {member: {**others, misspelt(key): value}}
         if isinstance(value, str):
             yield "misspell value", key, {member: {**others, key: misspelt(value)}}
+        if key == ALTERNATE:
+            yield "empty alternate", "", {member: {**others, key: ""}}
+
+
+def _neighbours(subject, siblings):
+    """Return the objects just before and after one of the siblings."""
+    index = siblings.index(subject)
+    return siblings[:index][-1:] + siblings[index + 1:][:1]
+
+
+def _pasted_edits(subject, objects):
+    """Yield (kind, detail, changed members) for an object that keeps a value of its neighbour.
+
+    Siblings have the same setting, or are bindings of the same exchange.
+    """
+    member = _settings_member(subject)
+    for key in subject[member]:
+        if key.endswith((DLX, DLK)):
+            siblings = [each for each in objects if key in each[member]]
+            for value in sorted({each[member][key] for each in _neighbours(subject, siblings)}):
+                yield "paste value", f"{key} '{value}'", {member: {**subject[member], key: value}}
+    for key in ("routing_key", "pattern"):
+        if key in subject:
+            siblings = [each for each in objects if each.get("source") == subject.get("source")]
+            for each in _neighbours(subject, siblings):
+                yield f"paste {key}", f"'{each[key]}'", {key: each[key]}
 
 
 def _member_edits(section, subject, definitions):
@@ -88,6 +118,7 @@ def derive(right):
         for index, subject in enumerate(right.definitions[section]):
             yield Slip(f"drop {noun}", subject, "", _without(right, section, index))
             for kind, detail, members in (*_setting_edits(subject),
+                                          *_pasted_edits(subject, right.definitions[section]),
                                           *_member_edits(section, subject, right.definitions)):
                 edited = copy.deepcopy(right)
                 edited.definitions[section][index].update(members)

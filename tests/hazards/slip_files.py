@@ -4,12 +4,13 @@ import json
 import os
 import subprocess
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from harness import broker, program
 
 INVALID = 2  # the exit status for a file that lilyq refuses
+SEVERITIES = ("error", "warning", "note")  # the highest first
 
 
 @dataclass
@@ -19,11 +20,16 @@ class Report:
     findings: Counter  # of (severity, code); without names, which a slip may have changed
     errors: list  # of (code, queue)
     text: str
-    faults: list  # where `plan --fail-on` contradicts the findings
+    faults: list  # where lilyq contradicts itself
+
+    def fails_on(self, threshold):
+        """Return whether a finding has that severity or a higher one."""
+        return any(SEVERITIES.index(severity) <= SEVERITIES.index(threshold)
+                   for severity, _ in self.findings)
 
 
 def write(topology, directory):
-    """Write the files into an empty directory."""
+    """Write the files into a directory."""
     Path(directory, "definitions.json").write_text(json.dumps(topology.definitions, indent=1),
                                                    encoding="utf-8")
     lines = []
@@ -48,6 +54,32 @@ def to_import(topology, directory):
             for section, objects in topology.definitions.items()}
 
 
+def _findings(lint):
+    return [each for each in json.loads(lint.stdout)["findings"] if not each["ignored"]]
+
+
+def _highest_severity(topology, directory, policy_lists):
+    """Return the highest severity that lint gives to a topology with any of these policies."""
+    severities = []
+    for policies in policy_lists:
+        write(replace(topology, definitions={**topology.definitions, "policies": policies}),
+              directory)
+        lint = _run(directory, "lint", "-o", "json", ".")
+        severities += [each["severity"] for each in _findings(lint)]
+    return min(severities, key=SEVERITIES.index, default="none")
+
+
+def tie_faults(topology, directory, tie_breaks):
+    """Check that a tie has the severity of its worst winner. This overwrites the files."""
+    if len(tie_breaks) == 1:
+        return []
+    tied = _highest_severity(topology, directory, [topology.definitions["policies"]])
+    broken = _highest_severity(topology, directory, tie_breaks)
+    if tied == broken:
+        return []
+    return [f"the highest severity is {tied} with the tie, but {broken} with its worst winner"]
+
+
 def report(directory):
     """Return the findings of lint, and check that plan fails for them and prints their codes."""
     lint = _run(directory, "lint", "-o", "json", ".")
@@ -56,11 +88,11 @@ def report(directory):
         return Report(Counter([("error", "invalid")]), [("invalid", None)], lint.stderr,
                       [] if refused else ["plan accepts files that lint refuses"])
 
-    found = [each for each in json.loads(lint.stdout)["findings"] if not each["ignored"]]
+    found = _findings(lint)
     findings = Counter((each["severity"], each["code"]) for each in found)
     errors = [(each["code"], each["queue"]) for each in found if each["severity"] == "error"]
     faults, codes = [], set()
-    for threshold in ("error", "warning", "note"):
+    for threshold in SEVERITIES:
         codes |= {code for severity, code in findings if severity == threshold}
         plan = _run(directory, "plan", "--fail-on", threshold, ".")
         if plan.returncode != (program.DRIFT if codes else program.DONE):

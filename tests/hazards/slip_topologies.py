@@ -35,6 +35,7 @@ class Topology:
     definitions: dict
     messages: list
     entries: dict = field(default_factory=dict)  # the keys of each entry, by its name
+    kinds: str = ""  # a pattern for the kinds of slip to try
 
 
 def exchange(name, kind, arguments=None):
@@ -157,4 +158,29 @@ ENTRIES = Topology("entries", {
                   for role in ("main", "retry_bucket", "dead_letter")
                   for unit, bound in (("messages", 1000), ("bytes", "1GiB"))}}})
 
-TOPOLOGIES = (ARGUMENTS, NEUTRAL, DELAYS, SHARED, LAYERED, ENTRIES)
+# Two queues differ only in their names and keys. Other kinds of slip would repeat those above.
+PAYMENTS = ("charge", "refund")
+OWN_KEYS = Topology("own keys", {
+    "exchanges": [exchange(name, "direct") for name in ("pay", "pay.retry", "pay.dlx")],
+    "queues": [*(queue(name, {DLX: "pay.dlx", DLK: name}) for name in PAYMENTS),
+               *(queue(f"{name}.retry", {TTL: DELAY, DLX: "pay", DLK: name}) for name in PAYMENTS),
+               *(queue(f"{name}.dlq") for name in PAYMENTS)],
+    "bindings": [binding(source, name, name + suffix) for name in PAYMENTS
+                 for source, suffix in (("pay", ""), ("pay.retry", ".retry"), ("pay.dlx", ".dlq"))],
+    "policies": [],
+}, [*(Message("pay", name, through(name, f"{name}.dlq")) for name in PAYMENTS),
+    *(Message("pay.retry", name, delayed(name, f"{name}.retry", f"{name}.dlq"))
+      for name in PAYMENTS)], kinds="paste")
+
+# Two queues each have a policy and a dead-letter exchange. One DLQ is behind an alternate exchange.
+OWN_EXCHANGES = Topology("own exchanges", {
+    "exchanges": [exchange("charge.dlx", "fanout"), exchange("rest", "fanout"),
+                  exchange("refund.dlx", "direct", {ALTERNATE: "rest"})],
+    "queues": [queue(name + suffix) for name in PAYMENTS for suffix in ("", ".dlq")],
+    "bindings": [binding("charge.dlx", "", "charge.dlq"), binding("rest", "", "refund.dlq")],
+    "policies": [policy(name, f"^{name}$", 0, {DLX: f"{name}.dlx", DLK: f"{name}.dlq"})
+                 for name in PAYMENTS],
+}, [Message("", name, through(name, f"{name}.dlq")) for name in PAYMENTS],
+    kinds="paste|empty alternate")
+
+TOPOLOGIES = (ARGUMENTS, NEUTRAL, DELAYS, SHARED, LAYERED, ENTRIES, OWN_KEYS, OWN_EXCHANGES)

@@ -1,6 +1,7 @@
 """Imports definitions into the broker, sends messages, and observes what becomes of them."""
 
 import contextlib
+import itertools
 import re
 import threading
 from dataclasses import dataclass
@@ -91,23 +92,22 @@ def worst(observations):
 
 
 def tie_breaks(definitions):
-    """Return the definitions once, or, if policies tie, once with each order of these policies.
+    """Return the policies once for each possible set of winners, with priorities that force it.
 
-    The broker's choice depends on names and versions. A slip makes only two policies tie for an
-    object, so the order of the file and its reverse let each policy win.
+    The broker's choice depends on names and versions. Without a tie, the priorities are as written.
     """
     policies = definitions["policies"]
-    matches = [(section, each["name"], policy["priority"])
-               for section in ("exchanges", "queues") for each in definitions[section]
-               for policy in policies
-               if policy["apply-to"].endswith(("all", section))
-               and re.search(policy["pattern"], each["name"])]
-    if len(set(matches)) == len(matches):
-        return [definitions]
-    return [{**definitions,
-             "policies": [{**policy, "priority": policy["priority"] * len(order) + rank}
-                          for rank, policy in enumerate(order)]}
-            for order in (policies, policies[::-1])]
+    matches = [{policy["name"] for policy in policies
+                if policy["apply-to"].endswith(("all", section))
+                and re.search(policy["pattern"], each["name"])}
+               for section in ("exchanges", "queues") for each in definitions[section]]
+    by_winners = {}
+    for order in itertools.permutations(policies):
+        priorities = {policy["name"]: policy["priority"] * len(order) + rank
+                      for rank, policy in enumerate(order)}
+        winners = tuple(max(names, key=priorities.get) for names in matches if names)
+        by_winners[winners] = [{**each, "priority": priorities[each["name"]]} for each in policies]
+    return list(by_winners.values()) if len(by_winners) > 1 else [policies]
 
 
 def _read(channel, queues):

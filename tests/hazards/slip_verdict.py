@@ -1,12 +1,13 @@
 """Judges lilyq's findings for a slip by what the broker did, and says what no file can show.
 
 A harmful slip must give a finding that the right topology lacks, or have a reason for each harmed
-message. A slip that is harmless, or harmless with one winner of a tie, must give no error.
+message. A harmless slip must give no error. A tie counts as its worst winner.
 """
 
 import json
 from dataclasses import dataclass
 
+from slip_files import Report
 from slip_topologies import ALTERNATE, DLX, NEUTRAL, TTL, UNROUTABLE
 from slip_trial import HARMLESS, HARMS, MISDELIVERED, STRANDED, worst
 
@@ -43,6 +44,16 @@ def _subscription(slip, trace):
     return slip.kind == "drop binding" and slip.subject["source"] == trace.message.exchange
 
 
+def _shared_subscription(slip, trace):
+    """A file does show a key that two delay queues share, or an old key that a DLQ still awaits."""
+    if slip.kind != "paste routing_key" or slip.subject["source"] != trace.message.exchange:
+        return False
+    old_word = slip.subject["routing_key"].split(".")[0]
+    return not (any(each.delays for each in trace.message.deliveries)
+                or any(each["routing_key"].startswith(old_word)
+                       for each in slip.topology.definitions["bindings"]))
+
+
 def _meant_queue(slip, trace):
     return slip.kind in ("rebind", "drop policy") and trace.outcome == MISDELIVERED
 
@@ -61,6 +72,7 @@ REASONS = {
     "the exchange that publishers use is in no file": _publishers_exchange,
     "the key that publishers use is in no file": _publishers_key,
     "no file says which published messages need a queue": _subscription,
+    "two consumers may be meant to get the same published messages": _shared_subscription,
     "the message reaches a consumer, and no file says which route was meant": _meant_queue,
     "no file says that an exchange needs an alternate exchange": _meant_alternate,
     "a delay queue with a neutral name and no settings looks like a DLQ": _meant_delay,
@@ -72,6 +84,7 @@ class Verdict:
     """The judgement of one slip."""
 
     outcome: str
+    report: Report
     faults: list
     false_error: bool = False
     coverage: str = ""  # of a harmful slip: FOUND, EXPLAINED or MISSED
@@ -106,11 +119,10 @@ def judge_right(trials, report):
 
 def judge(slip, trials, report, right_report):
     """Return the Verdict of a slip, given a trial for each winner of a tie."""
-    verdict = Verdict(worst(trials), list(report.faults))
-    if (any(trial.outcome == HARMLESS for trial in trials)
-            and not all(_is_untried(slip, *error) for error in report.errors)):
+    verdict = Verdict(worst(trials), report, list(report.faults))
+    if verdict.outcome == HARMLESS and not all(_is_untried(slip, *each) for each in report.errors):
         verdict.false_error = True
-        verdict.faults.append("it has an error, but no certain harm")
+        verdict.faults.append("it has an error, but does no harm")
     if verdict.outcome not in HARMS:
         return verdict
     if report.findings - right_report.findings:

@@ -48,10 +48,12 @@ def observing(topologies):
                 slip_files.write(topology, directory)
                 report = slip_files.report(directory)
                 definitions = slip_files.to_import(topology, directory)
+                tie_breaks = slip_trial.tie_breaks(definitions)
+                report.faults += slip_files.tie_faults(topology, directory, tie_breaks)
             vhost = idle.get()
             try:
-                return [slip_trial.run(vhost, clock, each, topology.messages)
-                        for each in slip_trial.tie_breaks(definitions)], report
+                return [slip_trial.run(vhost, clock, {**definitions, "policies": policies},
+                                       topology.messages) for policies in tie_breaks], report
             finally:
                 idle.put(vhost)
 
@@ -76,6 +78,11 @@ def print_counts(verdicts):
     coverages = slip_verdict.FOUND, slip_verdict.EXPLAINED, slip_verdict.MISSED
     tap.comment(f"{len(outcomes)} slips: {counted(outcomes, slip_trial.OUTCOMES)}")
     tap.comment(f"{len(harmful)} harmful slips: {counted(harmful, coverages)}")
+    for threshold in ("warning", "error"):
+        failed = [each.outcome for each in verdicts if each.report.fails_on(threshold)]
+        tap.comment(f"--fail-on {threshold} fails {sum(map(failed.count, slip_trial.HARMS))} "
+                    f"harmful slips ({counted(failed, slip_trial.HARMS)}), "
+                    f"and {failed.count(slip_trial.HARMLESS)} harmless ones")
     tap.comment(f"{sum(each.false_error for each in verdicts)} slips with a false error")
 
 
@@ -85,7 +92,8 @@ def main():
     parser.add_argument("--sample", action="store_true")
     parser.add_argument("pattern", nargs="?", default="")
     options = parser.parse_args()
-    every = [slip for right in TOPOLOGIES for slip in slip_edits.derive(right)]
+    every = [slip for right in TOPOLOGIES for slip in slip_edits.derive(right)
+             if re.match(right.kinds, slip.kind)]
     slips = [slip for slip in every if re.search(options.pattern, str(slip))]
     if not slips:
         parser.error("no slip matches")
@@ -101,7 +109,7 @@ def main():
         for slip, (trials, report) in zip(slips, observations):
             verdict = slip_verdict.judge(slip, trials, report, right_reports[slip.topology.name])
             verdicts.append(verdict)
-            outcomes = " or ".join(trial.outcome for trial in trials)
+            outcomes = " or ".join(sorted({trial.outcome for trial in trials}))
             print_result("; ".join([f"{slip}: {outcomes}", *verdict.reasons]), verdict.faults,
                          trials, report, options.verbose)
 
