@@ -8,7 +8,7 @@
 # write LINE...: two entries that share these defaults, from line 2 on.
 write() {
     printf '%s\n' '[defaults]' "$@" 'exchange_name = e' \
-        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7' \
+        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7777' \
         '[queue:a]' '[queue:b]' >lilyq.ini
 }
 
@@ -85,7 +85,7 @@ run "$lilyq" plan -o definitions broker.ini lilyq.ini
 is "$status $(jq -r '.queues[0].vhost' "$out_file")" '0 shop' 'the keys of [broker] are read alike'
 
 jq -n '{queues: [{name: "q", exchange_name: "e", routing_key: "\"k\" # c", retention:
-    ([("main", "retry_bucket", "dead_letter") + "_max_" + ("messages", "bytes") | {(.): 7}] | add)}]}' >q.json
+    ([("main", "retry_bucket", "dead_letter") + "_max_" + ("messages", "bytes") | {(.): 7777}] | add)}]}' >q.json
 is "$("$lilyq" plan -q q.json | jq -r '.bindings[0].routing_key')" '"k" # c' 'JSON keeps both'
 for key in '"k"' 'k #1' 'k ;1' '#a b' 'a" #b'; do
     jq --arg key "$key" '.queues[0].routing_key = $key' q.json |

@@ -9,7 +9,7 @@ entry() {
     printf '%s\n' "[queue:$1]" "${@:2}" 'exchange_name = Orders' \
         "routing_key = $1" 'retry_attempts = 2' \
         '[defaults] ; lilyq:ignore LQ012,LQ013 only the spelling matters' \
-        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7'
+        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7777'
 }
 
 # means CLEAN TYPED...: each typed line gives the plan of the clean line.
@@ -70,7 +70,7 @@ save() {
 "$lilyq" plan -o definitions clean.ini >definitions.json
 jq -n '{queues: [{name: "Mixé😀", routing_key: "Mixé😀", exchange_name: "Orders",
     retry_attempts: 2, retention: ([{(("main", "retry_bucket", "dead_letter")
-        + "_max_" + ("messages", "bytes")): 7}] | add)}]}' >clean.JSON
+        + "_max_" + ("messages", "bytes")): 7777}] | add)}]}' >clean.JSON
 for encoding in UTF-8 UTF-16LE UTF-16BE UTF-32LE; do
     for file in clean.ini clean.JSON; do
         save "$encoding" "$file" >"saved-$file"

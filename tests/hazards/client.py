@@ -43,6 +43,15 @@ from pika import exceptions
 PATIENCE = 5  # seconds that a message may take to be there again
 
 
+def counted_size(value):
+    """Return the bytes that Lily counts for a part of x-death: only names and values."""
+    if isinstance(value, dict):
+        return counted_size([*value, *value.values()])
+    if isinstance(value, list):
+        return sum(map(counted_size, value))
+    return len(value) if isinstance(value, str) else 8
+
+
 class Client:
     def __init__(self, url):
         self.parameters = pika.URLParameters(url)
@@ -118,8 +127,7 @@ class Client:
         method, properties, _ = self.get(queue)
         self.channel.basic_ack(method.delivery_tag)
         deaths = properties.headers['x-death']
-        # the type and the length of the array do not count
-        print(len(deaths), pika.data.encode_value([], deaths) - 5)
+        print(len(deaths), counted_size(deaths))
 
     def retry(self, queue, exchange, key):
         self.channel.confirm_delivery()

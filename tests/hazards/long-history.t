@@ -5,8 +5,8 @@
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
-name=$(printf 'q%.0s' {1..160})
-exchange=$(printf 'e%.0s' {1..160})
+name=$(printf 'q%.0s' {1..170})
+exchange=$(printf 'e%.0s' {1..170})
 new_vhost
 deploy "[queue:$name]" "exchange_name = $exchange" 'routing_key = k' \
     'retry_attempts = 14' 'retry_backoff_millis = 100' \

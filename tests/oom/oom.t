@@ -38,9 +38,9 @@ END
 cat >small.json <<'END'
 {"queues": [{"name": "a", "exchange_name": "x", "routing_key": "k",
   "retry_attempts": 2, "queue_type": "quorum", "transactional_inbox": {},
-  "retention": {"main_max_messages": 1, "main_max_bytes": 2,
-    "retry_bucket_max_messages": 3, "retry_bucket_max_bytes": 4,
-    "dead_letter_max_messages": 5, "dead_letter_max_bytes": 6}}]}
+  "retention": {"main_max_messages": 1, "main_max_bytes": 2000,
+    "retry_bucket_max_messages": 3, "retry_bucket_max_bytes": 4000,
+    "dead_letter_max_messages": 5, "dead_letter_max_bytes": 6000}}]}
 END
 
 # Enough for the blocks of memory to run out several times.

@@ -50,6 +50,13 @@ static const char *fit(const struct lq_lint_finding *finding,
     const bool is_external = entry->topology_ownership == LQ_EXTERNAL;
     const char *advice = finding->advice;
 
+    if (finding->code == LQ_LINT_BYTES_BELOW_MESSAGE &&
+        finding->severity == LILYQ_SEVERITY_ERROR) {
+        /* only INI has units, and only its entries have no path */
+        return entry->in_lily_file || entry->place.path
+                   ? "write the size in bytes, such as 1048576 for 1 MiB"
+                   : "add the unit, such as MiB, or B if bytes are meant";
+    }
     /* with 'manage_external', lilyq declares an external entry's names too */
     if (finding->code == LQ_LINT_RESERVED_NAME &&
         entry->deployment.manages_external) {

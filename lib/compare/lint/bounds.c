@@ -1,4 +1,5 @@
 #include "compare/lint/run.h"
+#include "core/base/quantity.h"
 #include "core/model/entry.h"
 
 #include <inttypes.h>
@@ -6,6 +7,9 @@
 
 /* An average message is hardly smaller than this part of the largest. */
 #define UNLIKELY_FRACTION 4096
+
+/* A queue's bound below this many bytes is meant in a larger unit. */
+#define PLAUSIBLE_BYTES 1024
 
 /* A field of an entry, and its value. */
 struct bound {
@@ -27,20 +31,47 @@ static const char *number_text(struct lq_lint_run *run, struct bound bound)
                      bound.most);
 }
 
+/*
+ * Reports a tiny size as an error, unless it was written with its unit. Returns
+ * whether it has. `holder` and `harm` make a clause.
+ */
+static bool report_missing_unit(struct lq_lint_run *run,
+                                const struct lq_logical *logical,
+                                struct bound size, const char *holder,
+                                const char *harm)
+{
+    static const enum lilyq_severity error = LILYQ_SEVERITY_ERROR;
+
+    if (logical->entry->with_unit & lq_field_bit(size.field)) {
+        return false;
+    }
+    run->severity = &error;
+    lq_lint_found(run, LQ_LINT_BYTES_BELOW_MESSAGE, logical, size.field,
+                  "%s counts bytes, not KiB or MiB: %s %s a larger message",
+                  number_text(run, size), holder, harm);
+    run->severity = NULL;
+    return true;
+}
+
 static void check_queue(struct lq_lint_run *run,
                         const struct lq_logical *logical,
                         const struct bounds *bounds)
 {
     const uint64_t largest = logical->entry->max_message_size_bytes;
     const uint64_t average = bounds->bytes.most / bounds->messages.most;
+    const char *const harm =
+        lq_lint_is_quorum(logical) ? "is full with" : "never takes";
 
+    if (bounds->bytes.most < lq_min(largest, PLAUSIBLE_BYTES) &&
+        report_missing_unit(run, logical, bounds->bytes, bounds->queue, harm)) {
+        return;
+    }
     if (bounds->bytes.most < largest) {
         lq_lint_found(
             run, LQ_LINT_BYTES_BELOW_MESSAGE, logical, bounds->bytes.field,
             "%s is below max_message_size_bytes = %" PRIu64
             ": %s %s a message of that size",
-            number_text(run, bounds->bytes), largest, bounds->queue,
-            lq_lint_is_quorum(logical) ? "is full with" : "never takes");
+            number_text(run, bounds->bytes), largest, bounds->queue, harm);
     } else if (average < largest / UNLIKELY_FRACTION &&
                bounds->messages.most != INT64_MAX) {
         /* the greatest possible bound means that no bound is wanted */
@@ -77,12 +108,11 @@ static void check_dead_letters(struct lq_lint_run *run,
 }
 
 /*
- * The bytes of an entry of x-death: what its table (5), and the names, types
- * and lengths of its fields take, with an int64, a time and the reason
- * "expired": count (15), reason (19), queue (11), time (14), exchange (14) and
- * routing-keys (23). The names of queue, exchange and key come on top.
+ * The bytes of an entry of x-death. Lily counts only names and values: count
+ * (13), reason with "expired" (13), queue (5), time (12), exchange (8) and
+ * routing-keys (12). The names of queue, exchange and key come on top.
  */
-#define DEATH_BYTES ((size_t)5 + 15 + 19 + 11 + 14 + 14 + 23)
+#define DEATH_BYTES ((size_t)13 + 13 + 5 + 12 + 8 + 12)
 
 #define HEADER_BYTES 8192 /* of a value, as the framework takes it */
 
@@ -138,8 +168,15 @@ void lq_lint_bounds(struct lq_lint_run *run, const struct lq_logical *logical)
         "the dead-letter queue",
         {LQ_DEAD_LETTER_MAX_MESSAGES, entry->dead_letter_max_messages},
         {LQ_DEAD_LETTER_MAX_BYTES, entry->dead_letter_max_bytes}};
+    const struct bound largest = {LQ_MAX_MESSAGE_SIZE_BYTES,
+                                  entry->max_message_size_bytes};
     const size_t bytes = longest_history(logical);
 
+    /* a few hundred bytes may be meant here, but no valid number of MiB */
+    if (largest.most <= lq_key_of(largest.field)->max >> 20) {
+        (void)report_missing_unit(run, logical, largest, "the consumer",
+                                  "dead-letters");
+    }
     check_queue(run, logical, &main);
     if (logical->bucket_count > 0) {
         check_queue(run, logical, &bucket);

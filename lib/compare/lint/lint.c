@@ -236,8 +236,8 @@ enum lq_status lq_lint(const struct lq_topology *topology,
 
         if (!settings->only_errors) {
             lq_lint_loss(&run, logical);
-            lq_lint_bounds(&run, logical);
         }
+        lq_lint_bounds(&run, logical);
         lq_lint_times(&run, logical);
         lq_lint_lifetime(&run, logical);
         lq_lint_names(&run, logical);

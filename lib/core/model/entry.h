@@ -43,6 +43,7 @@ struct lq_entry {
     uint64_t broken;    /* fields already reported; their values mean nothing */
     uint64_t inherited; /* given fields that [defaults] handed down */
     uint64_t quoted;    /* names that stood in quotes, which are taken off */
+    uint64_t with_unit; /* sizes that were written with a unit, as 256B */
     struct lq_place place;          /* of the entry itself */
     unsigned lines[LQ_FIELD_COUNT]; /* of each given field; 0: not known */
     bool in_lily_file; /* it was read from TOML, which Lily reads too */

@@ -356,9 +356,14 @@ bool lq_fill_set(struct lq_entry *entry, const struct lq_key *key,
 {
     const uint64_t bit = lq_field_bit(key->field);
     const bool good = lq_value_store(key, value, arena, entry);
+    char buffer[LQ_SPELLING_SIZE];
 
     entry->given |= bit;
     entry->broken = good ? entry->broken & ~bit : entry->broken | bit;
+    if (good && key->unit == LQ_UNIT_BYTES &&
+        strpbrk(canonical(key, value, buffer).text, LETTERS)) {
+        entry->with_unit |= bit;
+    }
     if (!good && key->field == LQ_NAME) {
         entry->name = lq_printable(arena, value->text, value->length);
     }
@@ -384,6 +389,7 @@ void lq_fill_inherit(struct lq_entry *entry, const struct lq_entry *defaults)
         entry->broken |= defaults->broken & bit;
         if (defaults->given & bit) {
             entry->inherited |= bit;
+            entry->with_unit |= defaults->with_unit & bit;
             entry->lines[field] = defaults->lines[field];
             lq_value_copy(lq_key_of(field), defaults, entry);
         }

@@ -4,11 +4,11 @@
 
 #define LIMITS                                                                 \
     "retention.main_max_messages = 1\n"                                        \
-    "retention.main_max_bytes = 1\n"                                           \
+    "retention.main_max_bytes = 1B\n"                                          \
     "retention.retry_bucket_max_messages = 1\n"                                \
-    "retention.retry_bucket_max_bytes = 1\n"                                   \
+    "retention.retry_bucket_max_bytes = 1B\n"                                  \
     "retention.dead_letter_max_messages = 1\n"                                 \
-    "retention.dead_letter_max_bytes = 1\n"
+    "retention.dead_letter_max_bytes = 1B\n"
 
 /* Two entries that share all exchanges, and one with exchanges of its own. */
 #define ENTRIES                                                                \
