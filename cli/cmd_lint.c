@@ -119,6 +119,7 @@ static enum exit_code lint(struct invocation *invocation,
     if (code != EXIT_DONE) {
         return code;
     }
+    findings_tell_unchecked(invocation);
     report_note(invocation, "%s", findings_counted(invocation->arena, &found));
     input_tell_left_out(invocation, "checked");
     return findings_fail(&found, style.fails_from) ? EXIT_DRIFT : EXIT_DONE;

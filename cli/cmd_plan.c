@@ -188,6 +188,7 @@ static void warn_of_policies(const struct invocation *invocation,
 static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_findings *found)
 {
+    findings_tell_unchecked(invocation);
     if (!findings_fail(found, findings_severity(invocation, &fail_on_option))) {
         return EXIT_DONE;
     }
@@ -274,9 +275,9 @@ const struct command cmd_plan = {
         "draws a RabbitMQ definitions file. It needs no broker.\n"
         "\n"
         "It shows the errors that 'lilyq lint' finds in entries. With "
-        "--fail-on, it lints all files together, and exits with 3 for an "
-        "error; use that in CI.",
-    .examples = "  lilyq plan -o tree --fail-on error\n"
+        "--fail-on, it lints all files together, and exits with 3 for a "
+        "finding of that severity; in CI, use '--fail-on warning'.",
+    .examples = "  lilyq plan -o tree --fail-on warning\n"
                 "  lilyq plan > plan.json\n",
     .common = {"output", "fail-on", "only"},
     .heading = "Plan, deploy and check",

@@ -101,6 +101,31 @@ bool findings_replace(const struct invocation *invocation,
            strstr(problem->text, "': " LQ_CREATES_NO);
 }
 
+void findings_tell_unchecked(const struct invocation *invocation)
+{
+    const char *const severity = fail_on(invocation);
+    const char *lines = info_text(invocation, LILYQ_INFO_LINT_UNCHECKED);
+
+    while (lines && *lines) {
+        report_note(invocation, "%s",
+                    lq_next_part(&lines, "\n", invocation->arena));
+    }
+    if (!severity || lq_str_equal(severity, "error")) {
+        return;
+    }
+    for (size_t i = 0; i < lilyq_problem_count(invocation->run); ++i) {
+        const struct lilyq_problem *const problem =
+            lilyq_problem_at(invocation->run, i);
+
+        if (problem->warning && !lq_has_prefix(problem->text, "LQ") &&
+            !findings_replace(invocation, problem)) {
+            report_note(invocation,
+                        "'--fail-on' counts only the warnings with a code");
+            return;
+        }
+    }
+}
+
 /* As findings_show(). `is_shown`: a finding was printed. */
 static enum exit_code show(struct invocation *invocation,
                            const struct lilyq_lint_options *options,
@@ -168,7 +193,7 @@ enum exit_code findings_show_errors(struct invocation *invocation,
     if (code == EXIT_DONE && found.errors > 0) {
         report_warning(invocation,
                        "lint's errors do not stop this run; in CI, use 'lilyq "
-                       "plan --fail-on error'");
+                       "plan --fail-on warning'");
     }
     return code;
 }

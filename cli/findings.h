@@ -49,4 +49,7 @@ enum exit_code findings_show(struct invocation *invocation,
                              enum lilyq_severity fails_from,
                              struct lilyq_findings *out);
 
+/* After a lint, says what its result does not cover. */
+void findings_tell_unchecked(const struct invocation *invocation);
+
 #endif

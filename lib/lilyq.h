@@ -397,6 +397,11 @@ enum lilyq_info {
     LILYQ_INFO_NEW_QUEUES,
     /* Text: the loaded TOML files with entries or errors, each on a line. */
     LILYQ_INFO_LILY_FILES,
+    /*
+     * Text, after lilyq_lint(): printable lines on the environments and newer
+     * brokers for which the files were not checked; "" if none matters.
+     */
+    LILYQ_INFO_LINT_UNCHECKED,
 };
 
 /* A command of the program that ends drift. The run owns it. */

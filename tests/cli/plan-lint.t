@@ -148,4 +148,69 @@ write 'retry_attempts = 0' 'durable = false'
 run "$lilyq" plan --fail-on error
 like "$status $err" '^0 .*warning: LQ014' 'it warns of a transient entry too'
 
+# A tiny size is an error, unless it has its unit.
+while read -r expected line; do
+    write "$line"
+    run "$lilyq" plan --fail-on error
+    is "$status $(grep -c 'error: LQ022' "$err_file")" "$expected $((expected / 3))" "$line"
+done <<'END'
+3 retention.main_max_bytes = 1
+3 retention.retry_bucket_max_bytes = 1_023
+3 retention.dead_letter_max_bytes = 256 # MiB
+3 max_message_size_bytes = 16
+0 retention.dead_letter_max_bytes = 256B
+0 retention.dead_letter_max_bytes = 1024
+0 max_message_size_bytes = 16 bytes
+0 max_message_size_bytes = 512
+END
+write 'retention.main_max_bytes = 900' 'max_message_size_bytes = 100'
+run "$lilyq" plan --fail-on error
+exits 0 'a tiny bound may be meant for tiny messages'
+"$lilyq" init | sed 's/256MiB/256B/' >lilyq.ini
+run "$lilyq" plan --fail-on error
+exits 0 'an entry inherits the unit'
+sed -i 's/256B/256/' lilyq.ini
+run "$lilyq" apply "${nowhere[@]}"
+like "$status $err" '^1 .*error: LQ022.*add the unit' 'apply shows the error, and goes on to connect'
+jq -n '{queues: [{name: "q", exchange_name: "e", routing_key: "k", retention:
+    [{(("main", "retry_bucket", "dead_letter") + "_max_" + ("messages", "bytes")): 256}] | add}]}' >tiny.json
+run "$lilyq" plan --fail-on error tiny.json
+like "$status $err" '^3 .*write the size in bytes' 'JSON has no unit to add'
+
+# What a check has assumed is said, and fails nothing.
+for command in plan lint; do
+    while read -r said type member version options; do
+        queue "\"x-queue-type\": \"$type\"" | jq ".$member = \"$version\"" >old.json
+        # shellcheck disable=SC2086 # an option and its value
+        run "$lilyq" $command --fail-on warning old.json $options
+        is "$status $(grep -c 'judged for RabbitMQ 3.12.*would add LQ049:' "$err_file")" "0 $said" \
+            "$command of a $type queue with $member $version $options"
+    done <<'END'
+1 quorum rabbit_version 3.12.0
+1 quorum rabbitmq_version 3.12.14
+0 classic rabbit_version 3.12.0
+0 quorum rabbit_version 3.12.0 --broker-version 3.12
+0 quorum rabbit_version 3.12.0 --ignore LQ049
+END
+    sed -i 's/3\.12/4.0/' old.json
+    run "$lilyq" $command --fail-on warning old.json
+    hasnt "$err" 'judged for' 'a version that hides nothing is not named'
+
+    write '[defaults:live]' 'queue_type = quorum' '[broker:live]' \
+        '[broker:test]' 'policies = no' '[broker:local]' 'vhost = mine'
+    run "$lilyq" $command --fail-on error
+    like "$status $err" "^0 .*not checked: the settings for 'live', 'test';" \
+        "$command names the environments that differ in more than the connection"
+    run "$lilyq" $command --fail-on error --env live
+    has "$err" "the settings for 'test';" 'but not the chosen one'
+
+    write '[broker]' 'dlq_retention = 1d'
+    run "$lilyq" $command --fail-on warning --ignore LQ001
+    like "$status $err" '^0 .*warning: .*counts only the warnings with a code' \
+        "$command says why it passes despite a warning"
+done
+write '[defaults:live]' 'queue_type = quorum'
+run "$lilyq" plan
+is "$status$err" 0 'a plain plan names no environment'
+
 done_testing

@@ -80,6 +80,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
         return text(lq_buffer_text(&run->config.entry_files));
     case LILYQ_INFO_LILY_FILES:
         return text(lq_buffer_text(&run->config.lily_files));
+    case LILYQ_INFO_LINT_UNCHECKED:
+        return text(run->linted ? run->unchecked : NULL);
     case LILYQ_INFO_DEFINITIONS_FILE:
         return text(lq_wanted_file(&run->wanted));
     case LILYQ_INFO_DEFINITIONS_VHOST:

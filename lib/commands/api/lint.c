@@ -1,6 +1,7 @@
 #include "commands/api/session.h"
 
 #include "compare/lint/input.h"
+#include "compare/lint/unchecked.h"
 #include "output/lint.h"
 
 enum lilyq_status lilyq_lint(struct lilyq *run,
@@ -24,6 +25,7 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
     run->linted = status == LQ_OK;
     *out = (struct lilyq_findings){0};
     if (run->linted) {
+        run->unchecked = lq_lint_unchecked(&request, &run->lint);
         out->errors = run->lint.counts[LILYQ_SEVERITY_ERROR];
         out->warnings = run->lint.counts[LILYQ_SEVERITY_WARNING];
         out->notes = run->lint.counts[LILYQ_SEVERITY_NOTE];

@@ -43,6 +43,7 @@ struct lilyq {
     bool compared;             /* there is a drift to render */
     bool linted;               /* `lint` holds what was found */
     struct lq_lint_report lint;
+    const char *unchecked;         /* LILYQ_INFO_LINT_UNCHECKED */
     const struct lilyq_sink *sink; /* of lq_session_sink() */
     struct lilyq_sink guarded;
     struct lq_dlq_results dlq;

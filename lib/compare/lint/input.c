@@ -329,7 +329,9 @@ static enum lq_status read_input(const struct lint_input *input,
 
     *out = lq_live_as_defined(out, plan, input->arena);
     out->parts |= LQ_LIVE_HAS_OPERATOR_POLICIES;
-    out->version = wanted->first.all->exported_by;
+    out->version = input->request->file_version
+                       ? input->request->file_version
+                       : wanted->first.all->exported_by;
     out->source = lq_wanted_file(wanted);
     /* Of an exchange that a file only binds to, the type is not known. */
     for (size_t i = 0; i < plan->exchange_count; ++i) {

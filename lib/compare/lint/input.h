@@ -14,6 +14,7 @@ struct lq_lint_request {
     bool entry_errors;               /* LILYQ_OPTION_LINT_ENTRY_ERRORS */
     bool only_errors;                /* that, or LILYQ_OPTION_LINT_ERRORS */
     const char *accepted;            /* see lq_accepted_parse() */
+    const char *file_version; /* replaces that of the definitions; or NULL */
     struct lq_diags *diags;
 };
 
