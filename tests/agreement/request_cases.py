@@ -42,8 +42,9 @@ def kind_of(path):
 class Shop:
     """A deployed topology with backlogs and a consumer, and a user who compares it."""
 
-    def __init__(self, test, form, tag):
+    def __init__(self, test, form, tag, more_queues=()):
         self.test = test
+        self.more_queues = more_queues
         self.has_entries = form == "entries"
         self.user = f"{test.vhost.name}-user"
         test.vhost.put_user(self.user, broker.setting("PASSWORD"), tag)
@@ -74,6 +75,7 @@ class Shop:
                 for name in names)
         else:
             file, text = "shop.json", json.dumps(definitions(
+                *self.more_queues,
                 *(queue(name, message_ttl=86400000 + (name in drift.changed)) for name in names)))
         self.test.file.with_name(file).write_text(text)
         return file
@@ -139,7 +141,20 @@ def drift_costs_few_requests(test, form, tag):
     assert_few_more("diff, half removed", paths, in_sync, lists=2)
 
 
+def sources_of_dead_letters_are_counted(test):
+    """Whether a leftover binding may go depends on the messages that can still need it."""
+    sources = [queue("near", dead_letter_exchange="shop", dead_letter_routing_key="stray"),
+               queue("far", dead_letter_exchange="", dead_letter_routing_key="near"),
+               queue("keyless", dead_letter_exchange="shop"),
+               queue("unrelated", dead_letter_exchange="", dead_letter_routing_key="q9")]
+    shop = Shop(test, "definitions", "administrator", sources)
+    _, paths = shop.run("diff", DRIFTS["stray binding"], DRIFT)
+    counted = {re.split("[/?]", path)[2] for path in paths[ONE_QUEUE]}
+    assert counted == {"q4", "near", "far", "keyless"}, paths
+
+
 if __name__ == "__main__":
     sys.exit(run_cases([(drift_costs_few_requests, form, tag)
                         for form in ("entries", "definitions")
-                        for tag in ("administrator", "management")]))
+                        for tag in ("administrator", "management")]
+                       + [(sources_of_dead_letters_are_counted,)]))

@@ -1,7 +1,7 @@
 #!/bin/bash
 #
-# lilyq lint: every code has an entry with this finding and no other, one without
-# it, and a paragraph in the manual.
+# lilyq lint: every code has an input with this finding, and a paragraph in the
+# manual. A code of entries also has an input without the finding.
 #
 # tests/data/lint/CODE has bad.ini and good.ini. It may also have options, for
 # both; bad.options and good.options; definitions.json, which the options name;
@@ -45,18 +45,70 @@ jq -r '"\(input_filename): " +
 sort -o want want
 same got want 'each pair of inputs shows its code, or does not, and no other'
 
+# --- the codes of definitions -----------------------------------------------------
+
+# q() adds a queue, e() an exchange, b() a binding and p() a policy. to() dead-letters
+# to a queue, and via() to an exchange.
+words='def q(name; keys): .queues += [{name: name, arguments: (keys | with_entries(.key |= "x-" + .))}];
+    def q(name): q(name; {});
+    def e(name; type): .exchanges += [{name: name, type: type}];
+    def b(from; queue; key): .bindings += [{source: from, destination: queue, routing_key: key}];
+    def p(pattern; keys): (.policies | length) as $n |
+        .policies += [{name: "p\($n)", priority: $n, pattern: pattern, definition: keys}];
+    def via(exchange): {"dead-letter-exchange": exchange};
+    def to(queue): via("") + {"dead-letter-routing-key": queue};
+    def quorum: {"queue-type": "quorum"};
+    def ttl: {"message-ttl": 1000};
+    def retry(keys): q("work"; to("work.retry")) | q("work.retry"; to("work") + keys);
+    {exchanges: [], queues: [], bindings: []}'
+printf '%s\n' '[[rabbitmq.topology.queues]]' {name,exchange_name,routing_key}' = "lily"' \
+    retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' >lily.toml
+while IFS='|' read -r arguments edit; do
+    read -r code more <<<"$arguments"
+    read -ra options <<<"$more"
+    jq -n "$words | $edit" >input.json
+    "$lilyq" lint -q -o json "${options[@]}" input.json >"$code.bad"
+    has "$(jq -r '.findings[].code' "$code.bad")" "$code" "$code is found"
+done <<'END'
+LQ047 | q("work"; via("nowhere"))
+LQ048 | q("a"; ttl + to("b")) | q("b"; ttl + to("a"))
+LQ049 | q("work"; quorum)
+LQ050 | q("work"; quorum + to("dead") + {"dead-letter-strategy": "at-least-once"}) | q("dead")
+LQ051 | retry(ttl + {expires: 5000})
+LQ052 | q("work"; to("dead")) | q("dead"; ttl)
+LQ053 | retry(ttl + {"max-length": 10})
+LQ055 --broker-version 4.2 | q("work"; quorum + {"delayed-retry-type": "all", "delayed-retry-min": 1000})
+LQ056 | q("work"; quorum + {"delayed-retry-type": "all", "delayed-retry-min": 1000})
+LQ057 | q("work") | q("work.dlq") | e("dlx"; "fanout") | b("dlx"; "work.dlq"; "")
+LQ058 | q("work"; {"max-lenght": 10})
+LQ059 | q("work", "dead") | p("^work$"; to("dead")) | p(".*"; {"max-length": 10})
+LQ060 | q("a", "b"; via("dlx")) | q("a.dlq", "b.dlq") | e("dlx"; "fanout") | b("dlx"; "a.dlq", "b.dlq"; "")
+LQ061 | q("work", "mail") | q("work.delay"; ttl + via("all")) | e("all"; "fanout") | b("all"; "work", "mail"; "")
+LQ062 | q("work"; to("dead")) | q("dead") | .queues[1].auto_delete = true
+LQ063 | q("work"; quorum + {"queue-mode": "lazy"})
+LQ064 | q("work"; {"queue-version": 1})
+LQ065 | q("work") | b("theirs"; "work"; "key")
+LQ066 | q("work") | e("in"; "headers") | b("in"; "work"; "") | .bindings[0].arguments = {"x-kind": "a"}
+LQ067 | q("work"; quorum + to("dead") + {"delivery-limit": 5}) | q("dead")
+LQ068 | q("log"; {"queue-type": "stream", "max-age": "1h"})
+LQ069 | e("in"; "x-random")
+LQ070 | e("in"; "direct") | .exchanges[0].arguments = {"alternate-exchange": "nowhere"}
+LQ071 | q("work"; to("work"))
+LQ072 | retry({})
+LQ073 | q("work") | p("^other$"; ttl)
+LQ074 | q("work") | e("in"; "direct") | b("in"; "work"; "order.*")
+LQ075 lily.toml | q("wait"; ttl + to("lily"))
+END
+
 # --- every code is tested and explained -------------------------------------------
 
 cat >none.ini </dev/null
 run "$lilyq" lint -o sarif none.ini
 exits 0 'an empty input has nothing to find'
 jq -r '.runs[0].tool.driver.rules[].id' "$out_file" >all
-# The codes of --all-queues need no entry, and have their inputs elsewhere.
-is "$({
-    find "$data" -mindepth 1 -maxdepth 1 -printf '%f\n'
-    grep -ohE 'LQ0(4[7-9]|[5-7][0-9])' "$root"/tests/{{cli/lint-,dlq/}all-queues,cli/lint-{definitions,slips},cli/toml}.t
-} | sort -u)" \
-    "$(<all)" 'every code has inputs, and nothing else does'
+# Only a broker shows the consumers of LQ054, which tests/dlq/all-queues.t finds.
+is "$(jq -r '.findings[].code | select(. + ".bad" == input_filename)' LQ*.bad | sort -u)" \
+    "$(grep -v LQ054 all)" 'every code is found in an input of its own'
 is "$(grep -oE '^\.It Cm LQ[0-9]{3} [a-z-]+' "$root/man/lilyq-lint.7" |
     sed 's/.* LQ/LQ/')" \
     "$(jq -r '.runs[0].tool.driver.rules[] | "\(.id) \(.name)"' "$out_file")" \
