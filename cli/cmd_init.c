@@ -13,18 +13,20 @@ static const struct option_row option_full = {
 static const struct option_row *const options[] = {&option_printed_owner,
                                                    &option_full, NULL};
 
+/* The sample entry's header. Its comment lets it pass '--fail-on warning'. */
+#define SAMPLE_HEADER                                                          \
+    "# A classic queue loses the retries that return while it is full. If it " \
+    "may\n"                                                                    \
+    "# fill up, set queue_type = quorum, and policies = yes in [broker].\n"    \
+    "; lilyq:ignore LQ001 consumers keep this queue far below its bounds\n"    \
+    "[queue:orders.created]\n"
+
 /* Plans the same topology as the file of --full. */
 static const char short_file[] =
-    "# 'lilyq plan --fail-on error' checks this file in CI, 'lilyq apply' "
-    "deploys it,\n"
-    "# and 'lilyq diff' finds drift. All keys: 'lilyq init --full'.\n"
-    "\n"
-    "# A classic queue loses the retries that return while it is full. If it "
-    "may\n"
-    "# fill up, set queue_type = quorum, and policies = yes in [broker].\n"
-    "; lilyq:ignore LQ001 consumers keep this queue far below its bounds\n"
-    "[queue:orders.created]\n"
-    "exchange_name = orders\n"
+    "# 'lilyq plan --fail-on warning' checks this file in CI, 'lilyq apply' "
+    "deploys\n"
+    "# it, and 'lilyq diff' finds drift. All keys: 'lilyq init --full'.\n"
+    "\n" SAMPLE_HEADER "exchange_name = orders\n"
     "routing_key = orders.created\n"
     "retry_attempts = 3\n"
     "\n"
@@ -122,7 +124,7 @@ static const struct {
     {GROUP_QUEUE,
      "The entry of one queue; add one for each. Its name follows 'queue:', "
      "and is also the name of its main queue.",
-     "[queue:orders.created]\n"},
+     SAMPLE_HEADER},
     {GROUP_DEFAULTS,
      "Values for all queues of this file. Any queue key except the name can be "
      "here; a queue's own key overrides it. So does a section such as "
@@ -170,15 +172,16 @@ static enum exit_code run_command(struct invocation *invocation)
     output_format(output, "# lilyq.ini: %s, see lilyq.ini(5)\n",
                   lily_file ? "settings for the entries in Lily's file"
                             : "queue entries");
-    output_text(output,
-                "#\n"
-                "#   lilyq plan --fail-on error   checks this file, without a "
-                "broker\n"
-                "#   lilyq apply                  declares what is missing\n"
-                "#   lilyq diff                   finds where a broker "
-                "differs\n"
-                "#   lilyq sync                   also replaces and removes\n"
-                "#\n");
+    output_text(
+        output,
+        "#\n"
+        "#   lilyq plan --fail-on warning   checks this file, without a "
+        "broker\n"
+        "#   lilyq apply                    declares what is missing\n"
+        "#   lilyq diff                     finds where a broker "
+        "differs\n"
+        "#   lilyq sync                     also replaces and removes\n"
+        "#\n");
     output_wrapped(output, "# ", "# ",
                    lily_file
                        ? "Lines that start with '#' or ';' are comments. Add "
@@ -211,7 +214,7 @@ const struct command cmd_init = {
              "the file lists and explains every key. Beside the entries of a "
              "lily.toml, it has only [broker].",
     .examples = "  lilyq init --owner shop > lilyq.ini\n"
-                "  lilyq plan -o tree --fail-on error\n"
+                "  lilyq plan -o tree --fail-on warning\n"
                 "  lilyq apply\n"
                 "  lilyq diff\n",
     .common = {"owner", "full"},

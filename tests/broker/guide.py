@@ -47,7 +47,7 @@ def the_readme_for_definitions(shop):
         reader.commit()
         reader.prepare(f"{script} && lilyq diff")
 
-    deploy("lilyq plan --fail-on error && lilyq apply")
+    deploy("lilyq plan --fail-on warning && lilyq apply")
     reader.publish(5, "shop", "order.new")
     topology["queues"][0]["arguments"] = {"x-max-length": 1000}
     deploy("lilyq sync")
@@ -79,6 +79,14 @@ def applying_a_reviewed_plan(shop):
     assert "orders" in reader.queues()
 
 
+def accepting_a_finding(shop):
+    reader = Reader(shop)
+    for names, expected in (["metrics"], DONE), (["metrics", "mail"], (3, "LQ049 queue 'mail'")):
+        reader.write("definitions.json", json.dumps({"exchanges": [], "queues": [
+            {"name": name, "arguments": {"x-queue-type": "quorum"}} for name in names]}))
+        reader.follow("Accepting a finding", expected)
+
+
 def environments(shop):
     reader = Reader(shop)
     brokers = SECTIONS["SEVERAL ENVIRONMENTS"].files[0].replace("deployer", shop.user)
@@ -94,7 +102,7 @@ def environments(shop):
     reader.write("lilyq.ini", brokers + entry + SECTIONS[heading].files[0])
     reader.prepare("lilyq sync --env staging -n -o json > steps.json; test $? = 3")
     reader.prepare("lilyq sync --env production --steps steps.json; test $? = 4")
-    reader.follow(heading, (0, ": 1000,"), (0, "type yes"), (0, "orders.paid"))
+    reader.follow(heading, (0, ": 1000,"), (0, "quorum"), (0, "type yes"), (0, "orders.paid"))
     assert reader.queues()["orders.paid"]["x-queue-type"] == "quorum"
 
 
@@ -232,7 +240,7 @@ CASES = [*guide_workflow.CASES, an_incident_with_a_quorum_entry, an_incident_wit
          *guide_consumer.CASES, *guide_recipes.CASES, new_bounds, the_readme_for_definitions,
          new_delays, a_new_name, environments, the_readme_for_entries,
          an_incident_with_classic_queues, an_incident_with_quorum_queues, adopting_a_broker,
-         applying_a_reviewed_plan]
+         applying_a_reviewed_plan, accepting_a_finding]
 
 
 def main(names):

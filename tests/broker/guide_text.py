@@ -93,7 +93,7 @@ def sections():
     recipes = [block for block in page_blocks("lilyq-apply.1") if block[0] in APPLY_RECIPES]
     for heading, text in (*readme_blocks(), *page_blocks("lilyq-guide.7"), *recipes):
         section = found.setdefault(heading, Section())
-        if text.startswith(("[", "{", '"', "FROM ", "import ")):
+        if text.startswith(("[", ";", "# lilyq:ignore", "{", '"', "FROM ", "import ")):
             section.files.append(text)
         elif re.match(r"(- )?\w+:\s", text):
             # BaseLoader leaves every scalar a string, also the key "on".

@@ -244,8 +244,10 @@ def a_history_of_twelve_commits(shop):
     history.deploy("forgotten")
     history.check_and_send()
 
-    # 10. A policy is added.
+    # 10. A policy is added. It overrides the queue's own limit, which the team accepts.
     history.limit_by_policy(50)
+    history.propose(3)
+    history.adapted = {"--fail-on warning": "--fail-on warning --ignore LQ035:orders"}
     history.deploy("set policy 'limit'")
     history.check()
 
@@ -260,14 +262,17 @@ def a_history_of_twelve_commits(shop):
     del history.waiting["orders"][:dropped]
     history.check()
 
-    # A mistyped exchange is never merged.
+    # A mistyped exchange is never merged, even if the team accepts undeclared exchanges.
     history.file["bindings"][0]["source"] = "shpo"
     history.commit()
+    history.propose(3)
+    history.adapted["--fail-on warning"] += " --ignore LQ065"
     history.propose(4)
     assert "shpo" in history.summaries["preview"]
     history.prepare("git reset --hard HEAD^")
 
     # 12. The only queue is sharded.
+    history.adapted = {}
     history.remove("orders")
     history.add("orders.1")
     history.add("orders.2")

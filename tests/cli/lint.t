@@ -91,8 +91,8 @@ exits 0 'a warning alone does not fail'
 run "$lilyq" lint --broker-version 4.3
 hasnt "$out" '(RabbitMQ' 'a known version is not mentioned'
 
-# The findings of the starter file are reported, and do not fail.
-"$lilyq" init --full >starter.ini
+# Without its comment, the findings of the starter file are reported, and do not fail.
+"$lilyq" init --full | grep -v lilyq:ignore >starter.ini
 run "$lilyq" lint -o json starter.ini
 exits 0 'the starter file does not fail'
 is "$(codes "$out_file")" 'LQ001 LQ041' 'but shows what it may lose'
@@ -617,7 +617,7 @@ block() {
         on { print }
         $0 == fence { on = (++seen == n) }' "$root/README.md"
 }
-block ini 1 >lilyq.ini
+block ini 1 | grep -v lilyq:ignore >lilyq.ini
 { "$lilyq" lint 2>&1; } >shown
 example lilyq-lint.1 'lilyq lint' >want
 same shown want 'the manual shows what is found in it'

@@ -49,7 +49,7 @@ hasnt "$seen" $'\e' '--color never is --no-color'
 NO_COLOR=1 "$lilyq" plan --color always bad.ini 2>always.err
 has "$(<always.err)" "$red" '--color always wins over a file and NO_COLOR'
 
-"$lilyq" init --full >lilyq.ini
+"$lilyq" init --full | grep -v lilyq:ignore >lilyq.ini
 on_terminal plan -o tree
 is "$seen" "$("$lilyq" plan -o tree)" 'the plan has no colour on a terminal either'
 on_terminal keys

@@ -172,7 +172,7 @@ void lq_lint_bounds(struct lq_lint_run *run, const struct lq_logical *logical)
                                   entry->max_message_size_bytes};
     const size_t bytes = longest_history(logical);
 
-    /* a few hundred bytes may be meant here, but no valid number of MiB */
+    /* a message limit may be a few hundred bytes, so only MiB is suspected */
     if (largest.most <= lq_key_of(largest.field)->max >> 20) {
         (void)report_missing_unit(run, logical, largest, "the consumer",
                                   "dead-letters");

@@ -1,0 +1,79 @@
+#!/bin/bash
+#
+# The files that init, the demo and the documents show pass the check that they advise.
+# tests/broker/guide.t also runs the guide's own commands on them.
+
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+# shown PAGE TEXT: the first display of a manual page that has the text.
+shown() {
+    awk -v want="$2" '/^\.Ed/ && index(text, want) { printf "%s", text; exit }
+        { text = /^\.Bd / ? "" : text $0 "\n" }' "$root/man/$1"
+}
+
+# passes NAME ARGUMENT...
+passes() {
+    run "$lilyq" plan -o tree --fail-on warning "${@:2}"
+    is "$status$(grep -v 'not checked: the settings' "$err_file")" 0 "$1 passes"
+}
+
+is "$(grep -rlE 'fail-on (Cm )?error' "$root"/{README.md,cli,.mk/demo,man} |
+    grep -vE 'lilyq-(upgrading|lint)\.7')" '' "nothing advises '--fail-on error'"
+
+forms=('' --full '--owner shop' '--full --owner shop')
+for form in "${forms[@]}"; do
+    read -ra words <<<"$form"
+    "$lilyq" init "${words[@]}" >init.ini
+    passes "init $form" init.ini
+    sed -i 's/^retry_attempts.*/&\nqueue_type = quorum/; s/^;policies.*/policies = yes/' init.ini
+    passes 'and the quorum entry that it advises' init.ini
+done
+
+awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" >readme.ini
+passes "the README's entry" readme.ini
+sed '1,/^cat >definitions/d; /^END/,$d' "$root/.mk/demo" >demo.json
+passes "the demo's shop" demo.json
+sed -i 's/"classic"/"quorum"/' demo.json
+passes 'and its next release' demo.json
+
+while read -r page file text option; do
+    shown "$page" "$text" >"$file"
+    passes "$file of $page" "$file" ${option:+"$option"}
+done <<'END'
+lilyq.ini.5 entries.ini [queue:orders.cancelled]
+lilyq.ini.5 entries.json "exchange_name"
+lilyq-definitions.5 shop.json "queues"
+lilyq-whole-file.7 whole.json "queues" --whole-file
+END
+
+{ shown lilyq-guide.7 '[queue:mail' && grep ^retention readme.ini; } >mail.ini
+shown lilyq-guide.7 invoice.refunded >routes.json
+passes "the guide's subscriber" mail.ini routes.json --ignore LQ065
+sed 's/= mail$/= ledger/' mail.ini >ledger.ini
+shown lilyq-guide.7 '"ledger"' >routes.json
+passes "the guide's other service" ledger.ini routes.json
+
+{
+    sed '/main_max_messages/i [defaults]' readme.ini
+    shown lilyq-guide.7 '[broker:staging]'
+    shown lilyq-guide.7 '[defaults:staging]'
+} >environments.ini
+for name in staging production; do
+    passes "the guide's $name" environments.ini --env $name
+done
+
+comment=$(sed -n 's/^\.Dl \(# lilyq:ignore\)/\1/p' "$root/man/lilyq-guide.7")
+sed "1c $comment" readme.ini >accepted.ini
+passes "the guide's comment in INI" accepted.ini
+
+shown lilyq-guide.7 '[[rabbitmq' >lily.toml
+shown lilyq-guide.7 manage_external >lilyq.ini
+passes "the guide's Lily service"
+sed -i -e "1i $comment" -e '/queue_type\|topology_ownership/d' lily.toml
+for form in "${forms[@]}"; do
+    read -ra words <<<"$form"
+    "$lilyq" init -q "${words[@]}" >lilyq.ini
+    passes "the guide's comment in TOML, beside init $form"
+done
+
+done_testing
