@@ -341,6 +341,14 @@ static bool ask_winners(struct api *api, const struct question *question)
     return true;
 }
 
+/* Unlike the definitions, the list of queues has the columns of `winners`. */
+static void decide_ties(struct api *api, bool from_definitions)
+{
+    if (!from_definitions || ask_winners(api, &winners)) {
+        ask_winners(api, &winners_in_statistics);
+    }
+}
+
 /* LavinMQ's API resembles RabbitMQ's, but has a version of its own. */
 static void warn_other_product(struct api *api)
 {
@@ -404,8 +412,8 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
     if (wants->leaders_of && lq_live_has_quorum(api->live, wants->leaders_of)) {
         ask_leaders(api, wants->leaders_of);
     }
-    if (wants->policies && (!whole || ask_winners(api, &winners))) {
-        ask_winners(api, &winners_in_statistics);
+    if (wants->policies) {
+        decide_ties(api, whole);
     }
     if (wants->sums) {
         ask_sums(api);

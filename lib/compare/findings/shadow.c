@@ -485,7 +485,7 @@ static bool is_removal(const struct key *key,
 {
     return key->removes == ALWAYS ||
            (key->removes == IF_DROPS_HEAD && lq_limits_of(facts).drops_head) ||
-           (key->removes == IN_DLQ &&
+           (key->removes == IN_DLQ && facts->planned &&
             facts->planned->role == LQ_ROLE_DEAD_LETTER);
 }
 
@@ -533,7 +533,8 @@ static void note_harm(struct shadow *shadow, const struct key *key,
     struct lq_finding note = shadow->differ.about;
 
     note.by_operator = value->source == LQ_SET_BY_OPERATOR_POLICY;
-    if (!is_defined(shadow, value->policy, note.by_operator) ||
+    if (!facts->planned ||
+        !is_defined(shadow, value->policy, note.by_operator) ||
         !is_harmful(key, facts, value)) {
         return;
     }
