@@ -39,6 +39,11 @@ bool lq_throttle_has_room(struct lq_target_queue *target, uint64_t bytes,
     const bool fits = (throttle->due.messages == 0 && !limits->drops_head) ||
                       lq_fits_quarters(all, limits, 4);
 
+    /* publishers can fill a queue that had room for the whole run */
+    if (throttle->may_wait && target->inflow.own.consumers > 0 &&
+        !lq_fits_quarters(all, limits, 3)) {
+        throttle->waits = true;
+    }
     if (!throttle->waits) {
         return fits;
     }

@@ -85,12 +85,29 @@ static void pushes_out_no_message_without_retries_either(void **state)
     assert_false(lq_throttle_has_room(&target, 10, 1));
 }
 
+static void begins_to_wait_when_publishers_take_the_room(void **state)
+{
+    struct lq_target_queue target = {
+        .info.limits = {.messages = 100, .bytes = LQ_UNLIMITED},
+        .inflow.own.consumers = 1,
+        .throttle = {.may_wait = true, .used.messages = 74}};
+
+    (void)state;
+    assert_true(lq_throttle_has_room(&target, 10, 1));
+    target.throttle.used.messages = 75;
+    target.inflow.own.consumers = 0;
+    assert_true(lq_throttle_has_room(&target, 10, 1));
+    target.inflow.own.consumers = 1;
+    assert_false(lq_throttle_has_room(&target, 10, 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(leaves_room_by_count),
         cmocka_unit_test(leaves_room_by_bytes),
         cmocka_unit_test(pushes_out_no_message_without_retries_either),
+        cmocka_unit_test(begins_to_wait_when_publishers_take_the_room),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
