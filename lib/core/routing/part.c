@@ -166,10 +166,6 @@ static void add_policy_of(const struct part_search *search,
 {
     struct lq_topology_part *const part = search->part;
     const struct lq_winner ours = lq_policies_find(chosen, target, name).policy;
-    const struct lq_winner all =
-        lq_policies_find(&search->policies, target, name).policy;
-    const struct lq_live_policy *const needed[] = {all.policy, all.doubtful,
-                                                   all.rival};
 
     if (!ours.policy && !ours.doubtful &&
         !lq_map_get(target == LQ_TARGET_EXCHANGE ? &part->exchanges
@@ -177,9 +173,15 @@ static void add_policy_of(const struct part_search *search,
                     name)) {
         return;
     }
-    for (size_t i = 0; i < LQ_COUNT_OF(needed); ++i) {
-        if (needed[i]) {
-            add(&part->policies, needed[i]->name);
+    const struct lq_array winners = lq_policies_first_possible(
+        &search->policies.policies, target, name, SIZE_MAX, search->arena);
+
+    for (size_t i = 0; i < winners.count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_array_pointer(&winners, i);
+
+        if (policy) {
+            add(&part->policies, policy->name);
         }
     }
 }

@@ -99,25 +99,30 @@ static enum exchange_type type_of(const struct lq_live_exchange *exchange)
 struct lq_alternate lq_alternate_of(const struct lq_live_exchange *exchange,
                                     const struct lq_policies *policies)
 {
-    static const char key[] = "alternate-exchange";
-    struct lq_queue_facts facts = {
-        .arguments = &exchange->arguments,
-        .in_force =
-            lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name)};
-    struct lq_winner *const winner = &facts.in_force.policy;
-    const struct lq_setting setting = lq_setting_of(&facts, key);
-    struct lq_alternate alternate = {.name = setting.text};
+    const struct lq_array winners = lq_policies_first_possible(
+        &policies->policies, LQ_TARGET_EXCHANGE, exchange->name, SIZE_MAX,
+        policies->live->arena);
+    struct lq_queue_facts facts = {.arguments = &exchange->arguments};
+    struct lq_alternate alternate = {.name = NULL};
 
-    alternate.is_unknown =
-        setting.source != LQ_SET_BY_ARGUMENT &&
-        (winner->doubtful ||
-         (winner->rival &&
-          (setting.text || lq_live_argument(&winner->rival->definition, key))));
-    if (winner->rival) {
-        winner->policy = winner->rival;
-        alternate.is_tied = !lq_str_equal_or_null(
-            lq_setting_of(&facts, key).text, setting.text);
+    for (size_t i = 0; i < winners.count; ++i) {
+        facts.in_force.policy.policy = lq_array_pointer(&winners, i);
+        const char *name = lq_setting_of(&facts, "alternate-exchange").text;
+
+        /* the default exchange routes only what is published to it */
+        if (name && !*name) {
+            name = NULL;
+        }
+        alternate.is_unknown |=
+            i > 0 && !lq_str_equal_or_null(name, alternate.name);
+        if (name && (!alternate.name || strcmp(name, alternate.name) < 0)) {
+            alternate.name = name;
+        }
     }
+    alternate.is_tied =
+        alternate.is_unknown &&
+        lq_policies_find(policies, LQ_TARGET_EXCHANGE, exchange->name)
+            .policy.rival;
     return alternate;
 }
 

@@ -55,7 +55,10 @@ struct lq_alternate {
     bool is_tied;     /* it differs under a policy of equal priority */
 };
 
-/* The alternate exchange that an exchange's argument or policy sets. */
+/*
+ * The alternate exchange that an exchange's argument or policy sets. Of several
+ * that are possible, it names the first in the alphabet.
+ */
 struct lq_alternate lq_alternate_of(const struct lq_live_exchange *exchange,
                                     const struct lq_policies *policies);
 
