@@ -138,7 +138,8 @@ mapfile -t keys < <(sed -nE 's/^VALUE\("([a-z-]+)", [^,]*OF_POLICY.*/\1/p' \
     "$root/lib/core/model/values.def" | sort -u)
 edit ".queues[0].arguments = {$(printf '"%s": 1,' "${keys[@]}") own: 1}"
 lint -o json
-exits 0 'policy keys as arguments do not fail by default'
+is "$(jq -r '.findings[] | select(.severity == "error").text' "$out_file" | cut -d "'" -f 2)" \
+    dead-letter-exchange 'of the policy keys as arguments, only the dead-letter route is an error'
 is "$(jq -r '.findings[].text' "$out_file" | cut -d "'" -f 2 | sort | paste -sd ' ')" \
     "${keys[*]}" 'but each is found'
 says "'expires': did you mean 'x-expires'?" 'with the argument that was meant'
@@ -171,7 +172,7 @@ queue endless queue-type=quorum delivery-limit=-1
 END
 reports LQ067:set 'on 4.3 it does not, which matters where a limit is set' \
     --broker-version 4.3 --ignore LQ049
-finds 'LQ047:work LQ059:work' 'a dead-letter policy may tie' <<END
+finds 'LQ047:work LQ059:work LQ056:work' 'a dead-letter policy may tie' <<END
 queue work
 policy dlx . dead-letter-exchange=gone
 policy cap . max-length=5
@@ -232,7 +233,7 @@ END
 finds 'LQ048:work LQ040:work.dlq LQ052:work.dlq LQ001:work.wait LQ051:work.wait LQ053:work.wait' \
     'all findings of a queue are listed' <<END
 queue work message-ttl=9000 max-length=5 overflow=reject-publish $to=work.wait
-queue work.wait message-ttl=5 expires=9 max-length-bytes=9 $to=work
+queue work.wait message-ttl=5 expires=9 max-length-bytes=9000 $to=work
 queue work.dlq max-length=5
 policy p dlq expires=9
 END

@@ -44,6 +44,8 @@ for folder in "$data"/LQ*; do
     [[ ! -e $folder/definitions.json ]] || other=$folder/definitions.json
     has "$(codes . "${options[@]}" "$folder/bad.ini" "$other")" "$code" "$code is found in both"
     "$lilyq" plan -q -o definitions --vhost "$vhost" "$folder/bad.ini" >same.json
+    # definitions name no largest message, so only a tiny limit shows
+    [[ $code != LQ022 ]] || sed -Ei 's/("x-max-length-bytes": )[0-9]+/\1256/' same.json
     [[ $code != LQ032 ]] || options+=(--ignore LQ001:none)
     found=$(codes . "${options[@]}" same.json "$other")
     if [[ ${exceptions[$code]} != ENTRIES* ]]; then
@@ -87,8 +89,11 @@ LQ040 LQ040 classic p({expires: 9000})
 LQ040 LQ040 classic p({expires: 9000}) + {operator: true}
 LQ040 LQ040 classic p({expires: 9000}) + {"apply-to": "all"}
 LQ040 LQ040 classic p({expires: 8000}), p({expires: 9000})
-- - classic p({"queue-version": 2}), p({expires: 9000})
-- - quorum p({overflow: "reject-publish"}), p({overflow: "drop-head"})
+LQ040 LQ040 classic p({"queue-version": 2}), p({expires: 9000})
+LQ040 LQ040 classic p({"queue-version": 2}), p({"queue-version": 1}), p({expires: 9000})
+LQ040 LQ040 classic (p({"queue-version": 2}), p({expires: 9000})) + {operator: true}
+- - classic p({"queue-version": 2}), p({"queue-version": 1})
+LQ034 LQ034 quorum p({overflow: "reject-publish"}), p({overflow: "drop-head"})
 LQ040 LQ040 classic p({expires: 9000, "queue-leader-locator": "balanced"})
 LQ040 LQ040 classic p({"message-ttl": 5})
 LQ034 LQ034 quorum p({overflow: "drop-head"})

@@ -699,8 +699,7 @@ static void check_keys(struct shadow *shadow, struct lq_queue_facts actual,
         list_winners(shadow, &shadow->policies.operator_policies, actual.target,
                      &found.operator_policy)};
     const size_t pairs = winners[0].count * winners[1].count;
-    const bool needs_all = pairs > 1 && !shadow->is_in_files &&
-                           !shadow->differ.live->assumes_worst;
+    const bool needs_all = pairs > 1 && !shadow->is_in_files;
     unsigned present = 0;
 
     for (size_t i = 0; i < pairs; ++i) {

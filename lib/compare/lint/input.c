@@ -5,6 +5,7 @@
 #include "compare/findings/neighbours.h"
 #include "compare/findings/shadow.h"
 #include "compare/findings/unfinished.h"
+#include "compare/lint/ties.h"
 #include "compare/lint/vhost.h"
 #include "core/base/text.h"
 #include "core/policy/conflict.h"
@@ -138,6 +139,39 @@ static struct lq_array find_shared_keys(const struct lint_input *input,
     return lq_shared_keys(&plan, &deployed);
 }
 
+/* What lq_lint_under_ties() passes to the lints of a vhost. */
+struct vhost_job {
+    const struct lint_input *input;
+    const struct lq_vhost *vhost;      /* NULL: that of the source */
+    const struct lq_vhost_lint *check; /* for lint_graph() */
+};
+
+/* Lints entries on a source, which `live` shows with the entries' policies. */
+static enum lq_status lint_on_source(const void *context,
+                                     const struct lq_live *live,
+                                     struct lq_lint_report *out)
+{
+    const struct vhost_job *const job = context;
+    const struct lq_vhost *const vhost = job->vhost;
+    struct lq_arena *const arena = job->input->arena;
+    struct lq_lint_settings settings = settings_of(job->input, vhost);
+    struct lq_diff diff;
+    const enum lq_status status =
+        lq_diff_all(vhost->entries, live, NULL, arena, &diff);
+
+    if (status != LQ_OK) {
+        return status;
+    }
+    settings.live = live;
+    settings.diff = &diff;
+    if (!settings.version.known) {
+        settings.version = lq_version_of(live->version);
+    }
+    settings.shared_keys =
+        find_shared_keys(job->input, *vhost->all, live, &diff);
+    return lq_lint(vhost->entries, &settings, arena, out);
+}
+
 /*
  * Lints entries alone. Their policies count as set on the source, or, without
  * one, on a broker that has no others.
@@ -150,7 +184,7 @@ static enum lq_status lint_entries(const struct lint_input *input,
     struct lq_lint_settings settings = settings_of(input, vhost);
     const struct lq_own_policies *own = NULL;
     struct lq_live live;
-    struct lq_diff diff;
+    struct lq_policies policies;
     enum lq_status status = LQ_OK;
 
     lq_live_init(&live, NULL, input->arena);
@@ -169,22 +203,26 @@ static enum lq_status lint_entries(const struct lint_input *input,
 
         status = lq_policy_future_live(&before, own, input->arena, &live);
     }
-    settings.live = own || options->source ? &live : NULL;
-    if (status == LQ_OK && options->source) {
-        settings.diff = &diff;
-        settings.version = settings.version.known ? settings.version
-                                                  : lq_version_of(live.version);
-        warn_unseen(input->diags, &live);
-        lq_warn_unfinished(lq_v2_part(vhost->plan), &live, input->diags);
-        status = lq_diff_all(vhost->entries, &live, NULL, input->arena, &diff);
+    if (status != LQ_OK) {
+        return status;
     }
-    if (status == LQ_OK && options->source) {
-        settings.shared_keys =
-            find_shared_keys(input, *vhost->all, &live, &diff);
+    if (!options->source) {
+        settings.live = own ? &live : NULL;
+        return lq_lint(vhost->entries, &settings, input->arena, out);
     }
-    return status == LQ_OK
-               ? lq_lint(vhost->entries, &settings, input->arena, out)
-               : status;
+    warn_unseen(input->diags, &live);
+    lq_warn_unfinished(lq_v2_part(vhost->plan), &live, input->diags);
+    if (lq_policies_init(&policies, &live, input->arena) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    return lq_lint_under_ties(
+        &(struct lq_tie_lint){.policies = &policies,
+                              .entries = vhost->entries,
+                              .run = lint_on_source,
+                              .context =
+                                  &(struct vhost_job){input, vhost, NULL},
+                              .diags = input->diags},
+        out);
 }
 
 /* Whether definitions add a queue or a binding to those of the entries. */
@@ -215,7 +253,6 @@ static enum lq_status lint_beside(const struct lint_input *input,
     live.source = NULL;
     settings.live = &live;
     settings.diff = &diff;
-    settings.policies = &check->graph->policies;
     settings.shared = check->shared;
     if (vhost->all->policy_count + vhost->all->operator_policy_count > 0) {
         lq_diff_overridden(entries, &check->graph->policies,
@@ -381,6 +418,32 @@ static void read_warnings(struct lint_input *input)
     }
 }
 
+/* Lints the queues of `live`, and the entries among them. */
+static enum lq_status lint_graph(const void *context,
+                                 const struct lq_live *live,
+                                 struct lq_lint_report *out)
+{
+    const struct vhost_job *const job = context;
+    struct lq_arena *const arena = job->input->arena;
+    struct lq_vhost_lint check = *job->check;
+
+    if (live != check.graph->live) {
+        struct lq_queue_graph *const graph = lq_alloc(arena, sizeof(*graph));
+
+        if (!graph || lq_queue_graph_build(live, arena, graph) != LQ_OK) {
+            return LQ_NOMEM;
+        }
+        check.graph = graph;
+    }
+    const enum lq_status status = lq_lint_vhost(&check, out);
+
+    if (status != LQ_OK || !job->vhost ||
+        job->vhost->entries->logical_count == 0) {
+        return status;
+    }
+    return lint_beside(job->input, job->vhost, &check, out);
+}
+
 /*
  * Lints all queues: those of a vhost of definitions files, with its entries, or
  * those of the source if `vhost` is NULL.
@@ -394,6 +457,7 @@ static enum lq_status lint_queues(struct lint_input *input,
     struct lq_live *const live = lq_alloc(input->arena, sizeof(*live));
     struct lq_queue_graph *const graph = lq_alloc(input->arena, sizeof(*graph));
     struct lq_vhost_lint check = {.graph = graph,
+                                  .undecided = graph,
                                   .version = input->version,
                                   .asked = input->version,
                                   .input = vhost ? vhost->all : NULL,
@@ -432,16 +496,22 @@ static enum lq_status lint_queues(struct lint_input *input,
         status = add_own_policies(input, vhost, live);
     }
     if (status == LQ_OK) {
-        status = lq_lint_graph_build(live, input->arena, graph);
+        status = lq_queue_graph_build(live, input->arena, graph);
     }
     if (status == LQ_OK) {
-        status = lq_lint_vhost(&check, out);
+        status = lq_lint_under_ties(
+            &(struct lq_tie_lint){
+                .policies = &graph->policies,
+                .graph = graph,
+                .entries =
+                    has_entries && graph->count == 0 ? vhost->entries : NULL,
+                .run = lint_graph,
+                .context = &(struct vhost_job){input, vhost, &check},
+                .diags = input->diags},
+            out);
     }
     if (status == LQ_OK && !check.file) {
         warn_hidden(input->diags, graph);
-    }
-    if (status == LQ_OK && has_entries) {
-        status = lint_beside(input, vhost, &check, out);
     }
     if (status == LQ_OK && !check.is_part && !check.only_errors) {
         lq_lint_add_unused(&input->accepted, check.file, input->arena, out);

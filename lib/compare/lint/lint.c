@@ -181,6 +181,9 @@ static int compare(const void *left, const void *right)
     const struct lq_lint_finding *const b = right;
     int order = (a->group == NULL) - (b->group == NULL);
 
+    if (a->group && b->group && !a->queue != !b->queue) {
+        return a->queue ? 1 : -1;
+    }
     if (a->group && b->group) {
         order = a->queue
                     ? strcmp(a->queue, b->queue)

@@ -93,9 +93,6 @@ enum lq_lint_code {
 
 #define LQ_LINT_SEVERITY_COUNT 3
 
-/* So many policies of one tie are judged, to keep the work linear. */
-#define LQ_LINT_WINNERS_MAX 16
-
 /* What a rule needs to find anything. A set of bits. */
 enum lq_lint_need {
     LQ_LINT_NEEDS_BROKER = 1 << 0, /* what a broker holds */
@@ -177,8 +174,6 @@ struct lq_lint_settings {
     struct lq_array shared_keys; /* struct lq_shared_key, on a broker */
     const struct lq_live *live; /* a broker, or all files; or NULL */
     const struct lq_diff *diff; /* its diff, by entry; or NULL */
-    const struct lq_policies *policies; /* of all files, if `diff` has each
-                                           winner of a tie; else NULL */
     const bool *chosen; /* for each entry whether to report what is about it;
                            NULL: report everything */
     bool only_errors;   /* finds no warnings and no notes */
@@ -235,8 +230,9 @@ enum lq_status lq_lint(const struct lq_topology *topology,
                        struct lq_lint_report *out) LQ_CHECK;
 
 /*
- * Sorts the findings on entries in the order of the plan, or those on queues by
- * name; then the most severe first. Findings without a group come last.
+ * Sorts the findings on entries in the order of the plan, and after them the
+ * findings on queues by name; within each, the most severe first. Findings
+ * without a group come last.
  */
 void lq_lint_sort(struct lq_array *findings);
 

@@ -11,70 +11,7 @@
 struct effect {
     const struct lq_finding *first;
     size_t others; /* other findings like the first */
-    bool depends_on_tie; /* on each queue, a harmless policy may win instead */
 };
-
-/* Whether a finding is a queue's LQ034 or LQ040, by a policy of a user. */
-static bool is_harm(const struct lq_finding *finding)
-{
-    return finding->code == LQ_QUEUE_SHADOWED && !finding->by_operator &&
-           (finding->removes || lq_str_equal(finding->field, "overflow"));
-}
-
-/* The key of a policy and a queue in the set of find_harm(). */
-static const char *pair_of(const struct lq_live_policy *policy,
-                           const char *queue, struct lq_arena *arena)
-{
-    return lq_format(arena, "%zu %s%s", strlen(queue), queue, policy->name);
-}
-
-/* The set of each policy and queue that is_harm() holds for. */
-static struct lq_map find_harm(const struct lq_lint_run *run)
-{
-    const struct lq_diff *const diff = run->settings->diff;
-    struct lq_map harm = {.arena = run->arena};
-
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(diff, i);
-
-        if (is_harm(at)) {
-            lq_map_keep(&harm, pair_of(at->policy, at->name, run->arena), at);
-        }
-    }
-    return harm;
-}
-
-/*
- * Whether the policy of a finding ties with a policy that is harmless on that
- * queue. `harm` starts zeroed, and gets find_harm() on first use.
- */
-static bool depends_on_tie(const struct lq_lint_run *run,
-                           const struct lq_finding *finding,
-                           struct lq_map *harm)
-{
-    const struct lq_policies *const policies = run->settings->policies;
-
-    if (!policies || policies->policies.count < 2 || !is_harm(finding)) {
-        return false;
-    }
-    if (!harm->arena) {
-        *harm = find_harm(run);
-    }
-    const struct lq_array winners = lq_policies_first_possible(
-        &policies->policies, lq_target_of(finding->logical->entry->queue_type),
-        finding->name, LQ_LINT_WINNERS_MAX, run->arena);
-
-    for (size_t i = 0; i < winners.count; ++i) {
-        const struct lq_live_policy *const other =
-            lq_array_pointer(&winners, i);
-
-        if (other && other->priority >= finding->policy->priority &&
-            !lq_map_get(harm, pair_of(other, finding->name, run->arena))) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static bool is_alike(const struct lq_finding *a, const struct lq_finding *b)
 {
@@ -96,9 +33,7 @@ static void report_effect(struct lq_lint_run *run, const struct effect *effect)
     const struct lq_finding *const finding = effect->first;
     const char *const planned = finding->planned.text;
     const char *const what =
-        lq_format(arena, "%s%spolicy '%s' puts %s = %s in force for '%s'",
-                  effect->depends_on_tie ? "if it wins a tie of priorities, "
-                                         : "",
+        lq_format(arena, "%spolicy '%s' puts %s = %s in force for '%s'",
                   finding->by_operator ? "operator " : "",
                   lq_shown(arena, finding->policy->name), finding->field,
                   lq_shown(arena, finding->actual.text), finding->name);
@@ -130,8 +65,6 @@ void lq_lint_policies(struct lq_lint_run *run)
         diff ? lq_alloc_array(run->arena, diff->counts[LILYQ_SHADOWED],
                               sizeof(*effects))
              : NULL;
-    static const enum lilyq_severity uncertain = LILYQ_SEVERITY_WARNING;
-    struct lq_map harm = {.arena = NULL};
     size_t count = 0;
 
     for (size_t i = 0; effects && i < diff->findings.count; ++i) {
@@ -150,17 +83,13 @@ void lq_lint_policies(struct lq_lint_run *run)
         if (alike < count) {
             ++effects[alike].others;
         } else {
-            effects[count++] = (struct effect){finding, 0, true};
+            effects[count++] = (struct effect){finding, 0};
         }
-        effects[alike].depends_on_tie = effects[alike].depends_on_tie &&
-                                        depends_on_tie(run, finding, &harm);
     }
     for (size_t i = 0; i < count; ++i) {
         run->member = effects[i].first->name;
-        run->severity = effects[i].depends_on_tie ? &uncertain : NULL;
         report_effect(run, &effects[i]);
     }
-    run->severity = NULL;
     run->member = NULL;
 }
 

@@ -173,8 +173,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "LQ022", "bytes-below-message", WARNING, ALWAYS,
         "a queue's byte bound is below the largest message: a classic queue "
         "never takes that message, and a quorum queue is full with it",
-        "raise the bound, or lower max_message_size_bytes",
-        ONLY_ENTRIES(WHY_CONSUMER)),
+        "raise the bound, or lower max_message_size_bytes"),
     [LQ_LINT_BYTES_BEFORE_MESSAGES] = ROW(
         "LQ023", "bytes-before-messages", NOTE, ALWAYS,
         "a queue's byte bound is so low that its message bound is out of reach",
@@ -384,14 +383,15 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         ROW("LQ056", "outcome-unknown", NOTE, BROKER,
             "the topology alone does not show what happens to dead letters",
             "check this queue by hand; where the route depends on the key of "
-            "the message, set a dead-letter routing key"),
-    [LQ_LINT_DLQ_UNFED] =
-        ROW("LQ057", "dead-letter-queue-unfed", WARNING, BROKER,
-            "a dead-letter queue is bound to a dead-letter exchange that no "
-            "queue uses, so that rejected and expired messages are deleted",
-            "set dead-letter-exchange on the work queues with a policy, or "
-            "ignore the finding if consumers publish every failure themselves",
-            ONLY_DEFINITIONS(WHY_ROUTED)),
+            "the message, set a dead-letter routing key; end a tie with a "
+            "priority"),
+    [LQ_LINT_DLQ_UNFED] = ROW(
+        "LQ057", "dead-letter-queue-unfed", WARNING, BROKER,
+        "no queue dead-letters to a dead-letter queue, so that rejected and "
+        "expired messages are deleted or go elsewhere",
+        "give the work queue a dead-letter exchange and key that lead here, or "
+        "ignore the finding if consumers publish every failure themselves",
+        ONLY_DEFINITIONS(WHY_ROUTED)),
     [LQ_LINT_MISSPELT_ARGUMENT] =
         ROW("LQ058", "misspelt-argument", WARNING, BROKER,
             "the broker accepts a misspelt argument and ignores it",
@@ -417,7 +417,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         ROW("LQ061", "delay-fans-out", WARNING, BROKER,
             "a waiting queue that is named after one queue returns its "
             "messages to other queues too",
-            "dead-letter to the default exchange with the queue's name as key",
+            "dead-letter to the default exchange with the queue's name as key, "
+            "and bind each waiting queue with a key of its own",
             ONLY_DEFINITIONS("LQ003 reports it")),
     [LQ_LINT_TRANSIENT_DLQ] = ROW(
         "LQ062", "transient-dead-letter-queue", WARNING, BROKER,

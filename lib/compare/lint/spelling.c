@@ -73,8 +73,28 @@ static bool has_key(const struct lq_winner *winner, const char *key)
     return winner->policy && lq_live_argument(&winner->policy->definition, key);
 }
 
+/* Whether dead letters are lost, or stay, while a queue lacks an argument. */
+static bool is_needed(const struct lq_queue_node *node, const char *argument)
+{
+    if (!node || lq_queue_is(node, "stream") || !lq_vhost_is_known(node)) {
+        return false;
+    }
+    if (lq_str_equal(argument, "x-dead-letter-exchange")) {
+        return node->purpose != LQ_PURPOSE_DLQ || node->ttl >= 0;
+    }
+    if (!lq_str_equal(argument, "x-message-ttl") || !node->out) {
+        return false;
+    }
+    const struct lq_queue_node *const next = node->out->to;
+
+    return node->purpose == LQ_PURPOSE_WAITING ||
+           (next != node && next->ttl < 0 && next->out &&
+            next->out->to == node);
+}
+
 const char *lq_misspelling(const struct lq_vhost_lint *lint,
-                           const struct lq_spelt *object, const char *key)
+                           const struct lq_spelt *object, const char *key,
+                           bool *breaks_route)
 {
     struct lq_arena *const arena = lint->graph->arena;
     const bool is_exchange = object->is_exchange;
@@ -104,6 +124,8 @@ const char *lq_misspelling(const struct lq_vhost_lint *lint,
         has_key(&in_force.operator_policy, policy_key)) {
         return NULL;
     }
+    *breaks_route = !is_exchange &&
+                    is_needed(lq_graph_node(lint->graph, object->name), meant);
     if (!of_queue && !of_exchange) {
         cause = lq_format(arena, "'%s' is only a policy key", meant);
     } else if (of_exchange != is_exchange) {

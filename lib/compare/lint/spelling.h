@@ -21,8 +21,10 @@ struct lq_spelt {
 /*
  * Says what is wrong with the key of an argument. NULL if it is right, like no
  * key of RabbitMQ, or if the setting that was meant is in force anyway.
+ * Otherwise sets `breaks_route`: dead letters or retries need that setting.
  */
 const char *lq_misspelling(const struct lq_vhost_lint *lint,
-                           const struct lq_spelt *object, const char *key);
+                           const struct lq_spelt *object, const char *key,
+                           bool *breaks_route);
 
 #endif

@@ -23,6 +23,8 @@ static const char *const advice[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_RETRY_REORDERS] = "retry in the consumer if the order matters",
     [LQ_LINT_TRANSIENT_MAIN] = "declare the queue as durable",
     [LQ_LINT_AUTO_DELETE_MAIN] = "turn off auto_delete",
+    [LQ_LINT_BYTES_BELOW_MESSAGE] =
+        "raise the limit, which is a number of bytes",
     [LQ_LINT_POLICY_IN_FORCE] =
         "correct the policy or its pattern, or change the argument to match",
     [LQ_LINT_LOSS_FULL_DLQ] =
@@ -194,14 +196,11 @@ report(struct lq_vhost_lint *lint, const struct lq_queue_node *node,
        va_list args)
 {
     struct lq_arena *const arena = lint->graph->arena;
+    unsigned char *const reported =
+        &lint->reported[node - lint->graph->nodes][code];
 
-    if (!is_wanted(lint, severity)) {
-        return;
-    }
-    if (lint->tie) {
-        lq_tie_add(lint, node, code, severity, lq_vformat(arena, format, args));
-    } else if (!lq_vhost_reported(lint, node, code)) {
-        lint->reported[node - lint->graph->nodes][code] = true;
+    if (is_wanted(lint, severity) && *reported <= severity) {
+        *reported = (unsigned char)(severity + 1);
         add_finding(lint, node, code, severity,
                     lq_shown(arena, lq_vformat(arena, format, args)));
     }
@@ -259,8 +258,8 @@ const struct lq_exchange *lq_vhost_planned_exchange(struct lq_vhost_lint *lint,
     return lq_map_get(&lint->exchanges, name);
 }
 
-void lq_vhost_check_queue(struct lq_vhost_lint *lint,
-                          const struct lq_queue_node *node)
+static void check_queue(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node)
 {
     if (lq_queue_is(node, "stream")) {
         lq_vhost_check_stream(lint, node);
@@ -271,11 +270,13 @@ void lq_vhost_check_queue(struct lq_vhost_lint *lint,
     if (node->exchange && lq_vhost_is_known(node)) {
         lq_vhost_check_routes(lint, node);
         lq_vhost_check_lily_edges(lint, node);
+        lq_vhost_check_durable(lint, node);
     }
     if (!lint->only_errors && !lq_vhost_entry(lint, node) &&
         lq_vhost_is_known(node)) {
         lq_vhost_check_delay(lint, node);
     }
+    lq_vhost_check_tie(lint, node);
 }
 
 /* Notes the queues that the entries, or the definitions, of a plan declare. */
@@ -293,6 +294,26 @@ static void note_planned(const struct lq_vhost_lint *lint,
             lint->planned[node - lint->graph->nodes] = queue;
         }
     }
+}
+
+/* Removes each finding whose code its queue has again, with a worse severity.
+ */
+static void remove_milder(struct lq_vhost_lint *lint)
+{
+    struct lq_lint_finding *const findings = lint->findings.items;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < lint->findings.count; ++i) {
+        const struct lq_lint_finding *const at = &findings[i];
+        const struct lq_queue_node *const node =
+            at->queue ? lq_graph_node(lint->graph, at->queue) : NULL;
+
+        if (!node || lint->reported[node - lint->graph->nodes][at->code] <=
+                         at->severity + 1) {
+            findings[kept++] = *at;
+        }
+    }
+    lint->findings.count = kept;
 }
 
 enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
@@ -316,22 +337,22 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
         note_planned(lint, lint->input, true);
         note_planned(lint, lint->chosen, false);
     }
-    lq_vhost_check_queues(lint);
+    for (size_t i = 0; i < graph->count && !graph->arena->failed; ++i) {
+        check_queue(lint, &graph->nodes[i]);
+    }
+    lq_vhost_check_policies(lint);
     if (!lint->only_errors) {
-        lq_vhost_check_policies(lint);
         lq_vhost_check_intent(lint);
         lq_vhost_check_alternates(lint);
         lq_vhost_check_lily_routes(lint);
         lq_vhost_check_published(lint);
     }
-    /* without a version, an object has an error only if the plan has warned */
-    if (!lint->only_errors || lint->asked.known || lint->warnings.count > 0) {
-        lq_vhost_check_objects(lint);
-    }
+    lq_vhost_check_objects(lint);
     if (unverified && !lint->is_part) {
         lq_vhost_report_at(lint, NULL, LQ_LINT_VERSION_NOT_SHOWN,
                            LILYQ_SEVERITY_NOTE, unverified);
     }
+    remove_milder(lint);
     lq_lint_sort(&lint->findings);
     *out = (struct lq_lint_report){.version = lint->version,
                                    .file = graph->live->source,

@@ -16,6 +16,8 @@
 
 struct lq_vhost_lint {
     const struct lq_queue_graph *graph; /* the report points into it */
+    /* The same queues before their ties were decided; may be `graph`. */
+    const struct lq_queue_graph *undecided;
     struct lq_version version;
     struct lq_version asked;  /* by the user; `version` may be the source's */
     const char *file;         /* of the definitions; NULL: from a broker */
@@ -32,19 +34,14 @@ struct lq_vhost_lint {
     const struct lq_queue **planned; /* with `input`, for each queue; or NULL */
     struct lq_array shared;          /* as in struct lq_lint_settings */
     struct lq_array findings;        /* struct lq_lint_finding */
-    bool (*reported)[LQ_LINT_CODE_COUNT]; /* for each queue */
+    /* For each queue and code, 1 + the worst severity so far; 0: none. */
+    unsigned char (*reported)[LQ_LINT_CODE_COUNT];
     struct lq_map exchanges; /* struct lq_exchange of `input`, on first use */
     /* Dead-letter and alternate exchanges that have a finding, as a set. */
     struct lq_map faulty_exchanges;
-    struct lq_tie *tie; /* that is being judged, and takes findings; or NULL */
+    struct lq_map routing_policies; /* for lq_vhost_severity_without() */
+    size_t compared_names;          /* with patterns of keys, so far */
 };
-
-/*
- * Builds the graph to lint. Where policies tie, it shows the policy that sets
- * a route or a TTL, whatever their order. LQ_OK or LQ_NOMEM.
- */
-enum lq_status lq_lint_graph_build(struct lq_live *live, struct lq_arena *arena,
-                                   struct lq_queue_graph *out) LQ_CHECK;
 
 /* Runs all checks, in the arena of the graph. LQ_OK or LQ_NOMEM. */
 enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
@@ -72,7 +69,10 @@ bool lq_vhost_reported(const struct lq_vhost_lint *lint,
                        const struct lq_queue_node *node,
                        enum lq_lint_code code);
 
-/* Adds a finding, unless the queue has one with that code. Escapes the text. */
+/*
+ * Adds a finding, unless the queue has that code already, and with no lower
+ * severity. Escapes the text.
+ */
 void lq_vhost_report(struct lq_vhost_lint *lint,
                      const struct lq_queue_node *node, enum lq_lint_code code,
                      const char *format, ...)
@@ -94,10 +94,15 @@ void lq_vhost_report_at(struct lq_vhost_lint *lint,
 const struct lq_exchange *lq_vhost_planned_exchange(struct lq_vhost_lint *lint,
                                                     const char *name);
 
-/* Keeps a finding for `lint->tie`, until each possible winner is judged. */
-void lq_tie_add(struct lq_vhost_lint *lint, const struct lq_queue_node *node,
-                enum lq_lint_code code, enum lilyq_severity severity,
-                const char *text);
+/*
+ * The severity for a queue that lacks the route or delay of a policy which
+ * matches it. `winner` is in force in that policy's place, or NULL. It is an
+ * error unless the queue may be an intended exception to the policy.
+ */
+enum lilyq_severity
+lq_vhost_severity_without(struct lq_vhost_lint *lint,
+                          const struct lq_live_policy *policy,
+                          const struct lq_live_policy *winner);
 
 /* "x-expires = 5", or "expires = 5 in policy 'p'"; "" if it is not set. */
 const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
@@ -114,12 +119,17 @@ bool lq_vhost_at_least_once(const struct lq_queue_node *node);
 const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
                                     const struct lq_queue_node *node);
 
+/* Whether a restart, or its last consumer, deletes a queue. */
+bool lq_vhost_is_transient(const struct lq_queue_node *node);
+
+/*
+ * Whether its name clearly marks a waiting queue. Words such as "ttl" and
+ * "scheduled" do not, since they also name queues that have consumers.
+ */
+bool lq_vhost_is_named_as_delay(const struct lq_queue_node *node);
+
 /* Whether the type of a queue and the policies in force for it are known. */
 bool lq_vhost_is_known(const struct lq_queue_node *node);
-
-/* Whether a policy, which may be NULL, sets a key that the checks of queues
- * read. */
-bool lq_vhost_is_relevant(const struct lq_live_policy *policy);
 
 /* Whether a file without routes names an exchange that no entry declares. */
 bool lq_vhost_is_left_open(const struct lq_vhost_lint *lint,
@@ -138,13 +148,8 @@ bool lq_vhost_needs_alternate(const struct lq_queue_graph *graph,
  */
 bool lq_vhost_retries_alone(const struct lq_queue_node *node);
 
-/* Checks each queue, under each policy that may win a tie on that queue. */
-void lq_vhost_check_queues(struct lq_vhost_lint *lint);
-
-/* Checks one queue, under the policies that its node has. */
-void lq_vhost_check_queue(struct lq_vhost_lint *lint,
-                          const struct lq_queue_node *node);
-
+void lq_vhost_check_tie(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node);
 void lq_vhost_check_delay(struct lq_vhost_lint *lint,
                           const struct lq_queue_node *node);
 void lq_vhost_check_routes(struct lq_vhost_lint *lint,
@@ -161,6 +166,8 @@ void lq_vhost_check_lily_routes(struct lq_vhost_lint *lint);
 void lq_vhost_check_policies(struct lq_vhost_lint *lint);
 void lq_vhost_check_alternates(struct lq_vhost_lint *lint);
 void lq_vhost_check_objects(struct lq_vhost_lint *lint);
+void lq_vhost_check_durable(struct lq_vhost_lint *lint,
+                            const struct lq_queue_node *node);
 
 /* These run after the other checks, and do not repeat their findings. */
 void lq_vhost_check_intent(struct lq_vhost_lint *lint);

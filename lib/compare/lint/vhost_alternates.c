@@ -81,10 +81,11 @@ static bool check_alternate(struct lq_vhost_lint *lint, const char *exchange,
     bool may_be_meant = false;
     const char *why = "has no binding that takes such a message to a queue";
 
-    if (routing.routed == LQ_MATCH_YES || routing.partial) {
+    if (!*alternate.text) {
+        why = "is the default exchange, which routes nothing in that role";
+    } else if (routing.routed == LQ_MATCH_YES || routing.partial) {
         return false;
-    }
-    if (!lq_live_exchange(graph->live, alternate.text)) {
+    } else if (!lq_live_exchange(graph->live, alternate.text)) {
         why = lint->input ? "does not exist in these files" : "does not exist";
     } else if (may_catch_some(graph, exchange, routing)) {
         why = "takes only some routing keys or headers";
@@ -124,22 +125,18 @@ void lq_vhost_check_alternates(struct lq_vhost_lint *lint)
     for (size_t i = 0; i < graph->live->exchanges.count; ++i) {
         const struct lq_live_exchange *const exchange =
             lq_live_exchange_at(graph->live, i);
-        struct lq_queue_facts facts = {.arguments = &exchange->arguments};
-        const struct lq_array winners = lq_policies_first_possible(
-            &graph->policies.policies, LQ_TARGET_EXCHANGE, exchange->name,
-            LQ_LINT_WINNERS_MAX, graph->arena);
+        const struct lq_queue_facts facts = {
+            .arguments = &exchange->arguments,
+            .in_force = lq_policies_find(&graph->policies, LQ_TARGET_EXCHANGE,
+                                         exchange->name)};
+        const struct lq_setting alternate =
+            lq_setting_of(&facts, "alternate-exchange");
 
-        for (size_t k = 0; k < winners.count; ++k) {
-            facts.in_force.policy.policy = lq_array_pointer(&winners, k);
-            const struct lq_setting alternate =
-                lq_setting_of(&facts, "alternate-exchange");
-
-            if (alternate.text && !lq_map_get(&reported, alternate.text) &&
-                !(alternate.policy &&
-                  lq_str_equal(alternate.text, exchange->name)) &&
-                check_alternate(lint, exchange->name, alternate)) {
-                lq_map_keep(&reported, alternate.text, exchange);
-            }
+        if (alternate.text && !lq_map_get(&reported, alternate.text) &&
+            !(alternate.policy &&
+              lq_str_equal(alternate.text, exchange->name)) &&
+            check_alternate(lint, exchange->name, alternate)) {
+            lq_map_keep(&reported, alternate.text, exchange);
         }
     }
 }

@@ -83,6 +83,21 @@ static void check_way_back(struct lq_vhost_lint *lint,
         "message that is always rejected is delivered without end");
 }
 
+/*
+ * The severity of retries of `served` that end in `end`. A work queue with an
+ * unrelated name is no later stage of the same work. `served` may be NULL.
+ */
+static enum lilyq_severity
+severity_of_ending(const struct lq_queue_node *served,
+                   const struct lq_queue_node *end)
+{
+    if (!served || end->hints || end->purpose != LQ_PURPOSE_WORK ||
+        lq_has_prefix(end->queue->name, served->queue->name)) {
+        return LILYQ_SEVERITY_NOTE;
+    }
+    return LILYQ_SEVERITY_WARNING;
+}
+
 /* Checks dead letters that wait after an edge, and do not always come back. */
 static void check_way_out(struct lq_vhost_lint *lint,
                           const struct lq_queue_edge *edge)
@@ -103,7 +118,9 @@ static void check_way_out(struct lq_vhost_lint *lint,
     }
     if (end && !walk.closing) {
         lq_vhost_report_as(lint, edge->to, LQ_LINT_NEVER_RETURNS,
-                           LILYQ_SEVERITY_NOTE,
+                           lq_vhost_retries_alone(end)
+                               ? severity_of_ending(edge->from, end)
+                               : LILYQ_SEVERITY_NOTE,
                            "the dead letters of '%s' wait here, and then go to "
                            "'%s' instead of returning",
                            edge->from->queue->name, end->queue->name);
@@ -117,19 +134,21 @@ static void check_named_return(struct lq_vhost_lint *lint,
     const struct lq_queue_graph *const graph = lint->graph;
     const struct lq_queue_node *const target = node->out->to;
     const char *const name = node->queue->name;
-    bool is_other = (target->hints & LQ_HINT_DLQ) != 0;
+    const struct lq_queue_node *served = NULL;
 
     if (target->purpose == LQ_PURPOSE_WAITING ||
         lq_has_prefix(name, target->queue->name)) {
         return;
     }
-    for (size_t i = 1; name[i] && !is_other; ++i) {
-        is_other = strchr("._-:/", name[i]) &&
-                   lq_graph_node(graph, lq_strndup(graph->arena, name, i));
+    for (size_t i = 1; name[i] && !served; ++i) {
+        if (strchr("._-:/", name[i])) {
+            served = lq_graph_node(graph, lq_strndup(graph->arena, name, i));
+        }
     }
-    if (is_other) {
+    if (served || (target->hints & LQ_HINT_DLQ)) {
         lq_vhost_report_as(
-            lint, node, LQ_LINT_NEVER_RETURNS, LILYQ_SEVERITY_NOTE,
+            lint, node, LQ_LINT_NEVER_RETURNS,
+            severity_of_ending(served, target),
             "retries that expire here go to '%s' instead of returning",
             target->queue->name);
     }
@@ -157,7 +176,7 @@ void lq_vhost_check_delay(struct lq_vhost_lint *lint,
         !(node->hints & LQ_HINT_DEAD) && !lq_node_is_consumed(node)) {
         check_without_ttl(lint, node);
     }
-    if (node->ttl >= 0 && node->hints == LQ_HINT_RETRY &&
+    if (node->ttl >= 0 && lq_vhost_is_named_as_delay(node) &&
         !lq_node_is_consumed(node) && node->out && !node->out->next_out) {
         check_named_return(lint, node);
     }

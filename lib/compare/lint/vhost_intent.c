@@ -108,7 +108,7 @@ static void check_return(struct lq_vhost_lint *lint,
     }
 }
 
-static bool is_transient(const struct lq_queue_node *node)
+bool lq_vhost_is_transient(const struct lq_queue_node *node)
 {
     return node->queue->durable == LQ_LIVE_NO ||
            node->queue->auto_delete == LQ_LIVE_YES ||
@@ -118,32 +118,36 @@ static bool is_transient(const struct lq_queue_node *node)
 static void report_transient(struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node)
 {
+    /* an exclusive queue is a client's, and only a name links an unfed queue */
+    const enum lilyq_severity severity =
+        node->in && node->queue->exclusive != LQ_LIVE_YES
+            ? LILYQ_SEVERITY_ERROR
+            : LILYQ_SEVERITY_WARNING;
+
     if (node->purpose != LQ_PURPOSE_WORK &&
         node->queue->durable == LQ_LIVE_NO) {
-        lq_vhost_report(
-            lint, node, LQ_LINT_TRANSIENT_DLQ,
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_TRANSIENT_DLQ, severity,
             "this queue gets the failed messages of a durable queue, but is "
             "not durable: a restart of the broker deletes them");
-    } else if (node->purpose == LQ_PURPOSE_DLQ && is_transient(node)) {
-        lq_vhost_report(lint, node, LQ_LINT_TRANSIENT_DLQ,
-                        "this dead-letter queue is deleted with its messages "
-                        "when its last consumer leaves");
+    } else if (node->purpose == LQ_PURPOSE_DLQ && lq_vhost_is_transient(node)) {
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_TRANSIENT_DLQ, severity,
+            "this dead-letter queue is deleted with its messages "
+            "when its last consumer leaves");
     }
 }
 
 /* A transient queue beside a durable one only watches the dead letters. */
-static void check_durable(struct lq_vhost_lint *lint,
-                          const struct lq_queue_node *node)
+void lq_vhost_check_durable(struct lq_vhost_lint *lint,
+                            const struct lq_queue_node *node)
 {
     const struct lq_queue_edge *edge = node->out;
 
-    if (!node->in && node->named_after && !is_transient(node->named_after)) {
-        report_transient(lint, node);
-    }
-    while (edge && is_transient(edge->to)) {
+    while (edge && lq_vhost_is_transient(edge->to)) {
         edge = edge->next_out;
     }
-    if (!edge && node->out && !is_transient(node)) {
+    if (!edge && node->out && !lq_vhost_is_transient(node)) {
         report_transient(lint, node->out->to);
     }
 }
@@ -181,13 +185,21 @@ static void find_used(const struct lq_live *live, struct lq_map *used)
 }
 
 /* An exchange that is named "errors" may be one that consumers publish to. */
+static bool is_named_as_dlx(const char *exchange)
+{
+    char letters[LQ_LETTERS_SIZE];
+
+    (void)lq_name_letters(exchange, letters);
+    return (lq_name_hints(exchange) & LQ_HINT_DLQ) &&
+           (strstr(letters, "dl") || strstr(letters, "dead"));
+}
+
 static void check_fed(struct lq_vhost_lint *lint,
                       const struct lq_queue_node *node,
                       const struct lq_map *used)
 {
     const char *unused = NULL;
     bool may_be_published_to = false;
-    char letters[LQ_LETTERS_SIZE];
 
     for (const struct lq_live_binding *binding =
              lq_live_bindings_to(lint->graph->live, node->queue->name);
@@ -197,13 +209,11 @@ static void check_fed(struct lq_vhost_lint *lint,
         if (!*source) {
             continue;
         }
-        (void)lq_name_letters(source, letters);
         if (lq_map_get(used, source) ||
             !(lq_name_hints(source) & LQ_HINT_DLQ)) {
             return;
         }
-        may_be_published_to |=
-            !strstr(letters, "dl") && !strstr(letters, "dead");
+        may_be_published_to |= !is_named_as_dlx(source);
         unused = unused && strcmp(unused, source) < 0 ? unused : source;
     }
     if (unused && (lint->input || !may_be_published_to)) {
@@ -224,25 +234,40 @@ static bool drops_failures(const struct lq_queue_node *node)
            node->queue->exclusive != LQ_LIVE_YES;
 }
 
+/* The one queue that a waiting queue or DLQ is for; or NULL. */
+static const struct lq_queue_node *served_by(const struct lq_queue_node *node)
+{
+    if (node->purpose == LQ_PURPOSE_WAITING && node->out &&
+        !node->out->next_out && !(node->hints & LQ_HINT_LEVEL)) {
+        return node->out->to;
+    }
+    return node->named_after;
+}
+
 /*
  * Checks a waiting queue or DLQ that gets no dead letters.
- * The finding is a note, since consumers may publish to that queue.
+ * Consumers may publish to that queue, so the finding is a note unless a DLQ
+ * is bound to a dead-letter exchange.
  */
 static void check_served(struct lq_vhost_lint *lint,
                          const struct lq_queue_node *node)
 {
-    const struct lq_queue_node *served = node->named_after;
+    const struct lq_queue_node *const served = served_by(node);
 
-    if (node->purpose == LQ_PURPOSE_WAITING && node->out &&
-        !node->out->next_out && !(node->hints & LQ_HINT_LEVEL)) {
-        served = node->out->to;
-    }
     /* a framework's error queue is bound to an exchange of its own name */
     if (served && drops_failures(served) && lq_vhost_is_known(served) &&
         !lq_vhost_reported(lint, served, LQ_LINT_POLICY_OUTRANKED) &&
         !(node->named_after &&
           lq_live_exchange(lint->graph->live, node->queue->name))) {
-        lq_vhost_report_as(lint, node, LQ_LINT_DLQ_UNFED, LILYQ_SEVERITY_NOTE,
+        bool is_bound = false;
+
+        for (const struct lq_live_binding *at = node->bindings;
+             at && node->named_after; at = at->next) {
+            is_bound |= is_named_as_dlx(at->source);
+        }
+        lq_vhost_report_as(lint, node, LQ_LINT_DLQ_UNFED,
+                           is_bound ? LILYQ_SEVERITY_WARNING
+                                    : LILYQ_SEVERITY_NOTE,
                            "'%s' has no dead-letter exchange: a message that "
                            "is rejected there "
                            "is deleted instead of arriving here",
@@ -271,10 +296,73 @@ static void check_keys_fed(struct lq_vhost_lint *lint,
     }
 }
 
+/* Whether two queues have the same dead-letter exchange and key, or no key. */
+static bool has_same_route(const struct lq_queue_node *a,
+                           const struct lq_queue_node *b)
+{
+    return lq_str_equal_or_null(a->exchange, b->exchange) &&
+           lq_str_equal_or_null(a->key, b->key);
+}
+
+/* For each dead-letter exchange, a queue that shares its key with another. */
+static struct lq_map find_shared_routes(const struct lq_queue_graph *graph)
+{
+    struct lq_map shared = {.arena = graph->arena};
+
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+
+        if (node->purpose == LQ_PURPOSE_WORK && node->key && node->out &&
+            node->out->to->in->from != node &&
+            has_same_route(node, node->out->to->in->from)) {
+            lq_map_keep(&shared, node->exchange, node);
+        }
+    }
+    return shared;
+}
+
+/*
+ * Checks a queue without dead letters for a route that was copied from another
+ * queue, and leads past it. `shared` is from find_shared_routes().
+ */
+static void check_bypassed(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node,
+                           const struct lq_map *shared)
+{
+    const struct lq_queue_node *const served = served_by(node);
+    const struct lq_queue_edge *const out = served ? served->out : NULL;
+    const struct lq_queue_node *const other = out ? out->to->named_after : NULL;
+
+    /* "orders.dlq" may well be meant for "orders.paid" too */
+    if (out && out->certain &&
+        (lq_str_equal_or_null(served->key, node->queue->name) ||
+         (node->named_after && other && other != served &&
+          !extends(served->queue->name, other->queue->name)))) {
+        lq_vhost_report(lint, node, LQ_LINT_DLQ_UNFED,
+                        "the dead letters of '%s' go to '%s' instead of "
+                        "arriving here",
+                        served->queue->name, out->to->queue->name);
+    }
+    const struct lq_live_binding *const binding = node->bindings;
+    const struct lq_queue_node *const sharer =
+        binding && !binding->next ? lq_map_get(shared, binding->source) : NULL;
+
+    if (sharer && lint->input &&
+        (node->purpose != LQ_PURPOSE_WORK || !node->exchange)) {
+        lq_vhost_report_as(lint, node, LQ_LINT_DLQ_UNFED, LILYQ_SEVERITY_NOTE,
+                           "no queue dead-letters to '%s' with key '%s', while "
+                           "'%s' and '%s' both use key '%s'",
+                           binding->source, binding->routing_key,
+                           sharer->out->to->in->from->queue->name,
+                           sharer->queue->name, sharer->key);
+    }
+}
+
 static void check_all_fed(struct lq_vhost_lint *lint)
 {
     const struct lq_queue_graph *const graph = lint->graph;
     struct lq_map used = {.arena = graph->arena};
+    const struct lq_map shared = find_shared_routes(graph);
     bool any_drops = false;
 
     find_used(graph->live, &used);
@@ -288,6 +376,9 @@ static void check_all_fed(struct lq_vhost_lint *lint)
             (node->named_after ? drops_failures(node->named_after)
                                : any_drops)) {
             check_fed(lint, node, &used);
+        }
+        if (!node->in) {
+            check_bypassed(lint, node, &shared);
         }
         if (any_drops && lint->input && !node->in) {
             check_served(lint, node);
@@ -307,7 +398,10 @@ void lq_vhost_check_intent(struct lq_vhost_lint *lint)
             continue;
         }
         check_copies(lint, node);
-        check_durable(lint, node);
+        if (!node->in && node->named_after &&
+            !lq_vhost_is_transient(node->named_after)) {
+            report_transient(lint, node);
+        }
         if (node->purpose == LQ_PURPOSE_WAITING) {
             check_return(lint, node);
         }

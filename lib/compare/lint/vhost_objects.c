@@ -28,6 +28,7 @@ struct lint_subject {
     const char *queue;            /* that gets the finding, or NULL */
     bool is_queue;                /* the label is that queue's */
     const char *advice;           /* NULL: that of the rule */
+    bool is_error;                /* whatever the severity of the rule */
 };
 
 static void report(const struct object_lint *check,
@@ -45,7 +46,8 @@ static void report(const struct object_lint *check,
         check->lint,
         (struct lq_lint_finding){
             .code = code,
-            .severity = lq_lint_rule(code)->severity,
+            .severity = subject->is_error ? LILYQ_SEVERITY_ERROR
+                                          : lq_lint_rule(code)->severity,
             .place = subject->place
                          ? *subject->place
                          : (struct lq_place){.file = check->lint->file},
@@ -121,15 +123,15 @@ static const char *doubt_of(const struct object_lint *check,
 }
 
 static void check_spelling(const struct object_lint *check,
-                           const struct lint_subject *subject,
+                           struct lint_subject subject,
                            const struct lq_spelt *object)
 {
     for (size_t i = 0; i < object->count; ++i) {
-        const char *const text =
-            lq_misspelling(check->lint, object, object->arguments[i].key);
+        const char *const text = lq_misspelling(
+            check->lint, object, object->arguments[i].key, &subject.is_error);
 
         if (text) {
-            report(check, subject, LQ_LINT_MISSPELT_ARGUMENT, text);
+            report(check, &subject, LQ_LINT_MISSPELT_ARGUMENT, text);
         }
     }
 }
@@ -176,7 +178,7 @@ static void check_exchange(struct object_lint *check,
         lq_exchange_violations(check->broker, exchange, check->arena),
         doubt_of_type(check, exchange));
     check_plugin(check, subject, exchange);
-    check_spelling(check, &subject,
+    check_spelling(check, subject,
                    &(struct lq_spelt){exchange->name, true, NULL,
                                       exchange->arguments,
                                       exchange->argument_count});
@@ -186,8 +188,12 @@ static void check_queue(struct object_lint *check, const struct lq_queue *queue,
                         const char *type)
 {
     const struct lint_subject subject = {
-        lq_format(check->arena, "queue '%s'", queue->name), queue->place,
-        queue->name, true, NULL};
+        lq_format(check->arena, "queue '%s'", queue->name),
+        queue->place,
+        queue->name,
+        true,
+        NULL,
+        false};
     const struct lq_queue_node *const node =
         lq_graph_node(check->lint->graph, queue->name);
 
@@ -196,7 +202,7 @@ static void check_queue(struct object_lint *check, const struct lq_queue *queue,
         lq_queue_violations(check->broker, queue, type, check->arena),
         doubt_of(check, lq_queue_violations(check->oldest, queue, type,
                                             check->arena)));
-    check_spelling(check, &subject,
+    check_spelling(check, subject,
                    &(struct lq_spelt){queue->name, false,
                                       node ? node->type : type,
                                       queue->arguments, queue->argument_count});
@@ -235,8 +241,12 @@ static void check_binding(struct object_lint *check,
     const char *const type =
         source ? source->type : lq_predeclared_type(binding->source);
     const struct lint_subject subject = {
-        lq_binding_subject(binding, check->arena), binding->place,
-        binding->to_exchange ? NULL : binding->destination, false, NULL};
+        lq_binding_subject(binding, check->arena),
+        binding->place,
+        binding->to_exchange ? NULL : binding->destination,
+        false,
+        NULL,
+        false};
 
     report_violations(
         check, &subject,
@@ -328,6 +338,30 @@ static void check_live(struct object_lint *check, const struct lq_live *live)
     }
 }
 
+/* Whether a queue that lacks a route or a delay has an unknown argument. */
+static bool may_have_misspelt_route(const struct lq_queue_graph *graph)
+{
+    struct lq_map known = {.arena = graph->arena};
+
+    for (size_t i = 0; i < graph->count; ++i) {
+        const struct lq_queue_node *const node = &graph->nodes[i];
+        const struct lq_live_arguments *const all = &node->queue->arguments;
+
+        if (node->exchange && (node->ttl >= 0 || !(node->in || node->hints))) {
+            continue;
+        }
+        for (size_t k = 0; k < all->count; ++k) {
+            const char *const key = all->items[k].key;
+
+            if (lq_map_keep(&known, key, node) == node &&
+                !lq_queue_knows(lq_version_of(NULL), NULL, key)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void lq_vhost_check_objects(struct lq_vhost_lint *lint)
 {
     struct lq_diag *const warnings = lint->warnings.items;
@@ -337,6 +371,11 @@ void lq_vhost_check_objects(struct lq_vhost_lint *lint)
         .broker = lint->asked.known ? lint->asked : lq_newest_version(),
         .oldest = lq_behaviour_range(LQ_DOES_TESTED).since};
 
+    /* these checks are slow, and seldom find an error */
+    if (lint->only_errors && !lint->asked.known && lint->warnings.count == 0 &&
+        !may_have_misspelt_route(lint->graph)) {
+        return;
+    }
     lq_map_init(&check.warned, check.arena);
     lq_map_init(&check.refused, check.arena);
     for (size_t i = 0; i < lint->warnings.count; ++i) {

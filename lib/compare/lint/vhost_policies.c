@@ -5,6 +5,8 @@
 #include "core/base/text.h"
 
 #define ALTERNATE "alternate-exchange"
+/* A name that nobody has written a pattern for. */
+#define ANY_NAME "zqxj"
 
 /* A policy or operator policy, and what the objects have shown of it. */
 struct checked_policy {
@@ -32,11 +34,13 @@ static bool note_match(const struct lq_live *live, struct checked_policy *use,
                        enum lq_target target, const char *name,
                        const struct lq_winner *winner)
 {
-    /* a queue and its exchange often have the same name */
-    const bool is_for_queues = lq_vhost_is_relevant(use->policy);
-    const bool has_effect = is_for_queues == use->sets_alternate ||
-                            is_for_queues == (target != LQ_TARGET_EXCHANGE);
+    const struct lq_live_arguments *const keys = &use->policy->definition;
+    bool has_effect = false;
 
+    /* a queue and its exchange often have the same name */
+    for (size_t i = 0; i < keys->count && !has_effect; ++i) {
+        has_effect = lq_policy_key_is_for(keys->items[i].key, target);
+    }
     if (!has_effect) {
         return false;
     }
@@ -44,7 +48,9 @@ static bool note_match(const struct lq_live *live, struct checked_policy *use,
         use->out_of_scope = use->out_of_scope ? use->out_of_scope : name;
         return false;
     }
-    if (winner->policy && winner->policy->priority > use->policy->priority) {
+    if (winner->policy && winner->policy != use->policy &&
+        (winner->policy->priority > use->policy->priority ||
+         !lq_live_arguments_equal(&winner->policy->definition, keys))) {
         use->outranked_by = winner->policy;
         return true;
     }
@@ -52,21 +58,65 @@ static bool note_match(const struct lq_live *live, struct checked_policy *use,
     return false;
 }
 
+/* Whether a pattern is for all queues, or for all but some, as ".*" is. */
+static bool is_general(const struct lq_policies *policies,
+                       const struct lq_live_policy *policy)
+{
+    const struct lq_ready_policy *const item =
+        lq_map_get(&policies->policies.by_name, policy->name);
+
+    return !item || lq_regex_match(item->pattern, ANY_NAME) != LQ_MATCH_NO;
+}
+
+enum lilyq_severity
+lq_vhost_severity_without(struct lq_vhost_lint *lint,
+                          const struct lq_live_policy *policy,
+                          const struct lq_live_policy *winner)
+{
+    const struct lq_queue_graph *const graph = lint->graph;
+    struct lq_map *const routing = &lint->routing_policies;
+
+    if (!routing->arena) {
+        lq_map_init(routing, graph->arena);
+        for (size_t i = 0; i < graph->count; ++i) {
+            const struct lq_queue_node *const node = &graph->nodes[i];
+            const struct lq_live_policy *const own =
+                node->facts.in_force.policy.policy;
+
+            if (own && node->exchange && node->purpose != LQ_PURPOSE_DLQ) {
+                lq_map_keep(routing, own->name, own);
+            }
+        }
+    }
+    /* the policy serves other queues, or may serve queues of applications */
+    if (lq_map_get(routing, policy->name) ||
+        (is_general(&graph->policies, policy) &&
+         !(winner && is_general(&graph->policies, winner)))) {
+        return LILYQ_SEVERITY_WARNING;
+    }
+    return LILYQ_SEVERITY_ERROR;
+}
+
 /* What a queue lacks, needs, and would get from a policy; or NULL. */
-static const char *lacked_setting(const struct checked_policy *use,
+static const char *lacked_setting(struct lq_vhost_lint *lint,
+                                  const struct checked_policy *use,
                                   const struct lq_queue_node *node)
 {
-    /* without its policy, a waiting queue looks like a dead-letter queue */
-    const bool waits =
-        (node->hints & LQ_HINT_WAITING) && !(node->hints & LQ_HINT_DEAD);
+    bool waits = node->purpose == LQ_PURPOSE_WAITING;
 
+    /* without its policy, a waiting queue looks like a queue of another kind */
+    if (!waits && use->sets_route && use->sets_ttl &&
+        !(node->hints & LQ_HINT_DEAD) && node->in) {
+        waits = (node->hints & LQ_HINT_WAITING) ||
+                (node->in->from->purpose == LQ_PURPOSE_WORK &&
+                 lq_vhost_severity_without(lint, use->policy, NULL) ==
+                     LILYQ_SEVERITY_ERROR);
+    }
     if (use->sets_route && !node->exchange &&
-        (node->purpose != LQ_PURPOSE_DLQ || (waits && use->sets_ttl))) {
+        (waits || node->purpose != LQ_PURPOSE_DLQ)) {
         return "dead-letter exchange";
     }
-    return use->sets_ttl && node->ttl < 0 && node->purpose == LQ_PURPOSE_WAITING
-               ? "message TTL"
-               : NULL;
+    return waits && use->sets_ttl && node->ttl < 0 ? "message TTL" : NULL;
 }
 
 /* Reports a queue that a policy is for, but is not applied to. */
@@ -77,8 +127,9 @@ static void check_queue(struct lq_vhost_lint *lint, struct checked_policy *use,
     const struct lq_winner *const winner =
         of_operator ? &node->facts.in_force.operator_policy
                     : &node->facts.in_force.policy;
-    const char *const lacked = lacked_setting(use, node);
-    const bool lacks_limit = lint->input && use->sets_limit && !winner->policy;
+    const char *const lacked = lacked_setting(lint, use, node);
+    const bool lacks_limit =
+        lint->input && !lint->only_errors && use->sets_limit && !winner->policy;
 
     if (use->is_accounted_for && !lacked && !lacks_limit) {
         return;
@@ -100,50 +151,44 @@ static void check_queue(struct lq_vhost_lint *lint, struct checked_policy *use,
     use->is_accounted_for |= key && lq_vhost_entry(lint, node);
     if (key && (lacked || lacks_limit)) {
         use->is_accounted_for = true;
-        lq_vhost_report(lint, node, LQ_LINT_POLICY_NOT_APPLIED,
-                        "%spolicy '%s' matches, but is not applied, as %s "
-                        "queues do not support %s",
-                        lacked ? lq_format(lint->graph->arena,
-                                           "the queue has no %s: ", lacked)
-                               : "",
-                        use->policy->name, node->type, key);
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_POLICY_NOT_APPLIED,
+            lacked ? lq_vhost_severity_without(lint, use->policy, NULL)
+                   : LILYQ_SEVERITY_WARNING,
+            "%spolicy '%s' matches, but is not applied, as %s "
+            "queues do not support %s",
+            lacked
+                ? lq_format(lint->graph->arena, "the queue has no %s: ", lacked)
+                : "",
+            use->policy->name, node->type, key);
     }
     /* temporary queues are often kept out of a general policy on purpose */
     if (is_outranked && lacked && lq_vhost_is_known(node) &&
         node->queue->exclusive != LQ_LIVE_YES &&
         node->queue->auto_delete != LQ_LIVE_YES) {
         use->is_accounted_for = true;
-        lq_vhost_report(lint, node, LQ_LINT_POLICY_OUTRANKED,
-                        "the queue has no %s: policy '%s' "
-                        "sets one, but only '%s', of higher priority, applies",
-                        lacked, use->policy->name, winner->policy->name);
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_POLICY_OUTRANKED,
+            lq_vhost_severity_without(lint, use->policy, winner->policy),
+            "the queue has no %s: policy '%s' sets one, but only '%s', of %s "
+            "priority, applies",
+            lacked, use->policy->name, winner->policy->name,
+            winner->policy->priority > use->policy->priority ? "higher"
+                                                             : "equal");
     }
 }
 
-/* A policy that may win on an exchange, and sets no alternate exchange; or
- * NULL. */
-static const struct lq_live_policy *
-winner_without_alternate(const struct lq_queue_graph *graph,
-                         const char *exchange)
+/* Why a policy is in force in place of `policy`. */
+static const char *why_preferred(const struct lq_live_policy *winner,
+                                 const struct lq_live_policy *policy)
 {
-    const struct lq_array winners = lq_policies_first_possible(
-        &graph->policies.policies, LQ_TARGET_EXCHANGE, exchange,
-        LQ_LINT_WINNERS_MAX, graph->arena);
-
-    for (size_t i = 0; i < winners.count; ++i) {
-        const struct lq_live_policy *const policy =
-            lq_array_pointer(&winners, i);
-
-        if (policy && !sets(policy, ALTERNATE)) {
-            return policy;
-        }
-    }
-    return NULL;
+    return winner->priority > policy->priority ? "has a higher priority"
+                                               : "applies instead";
 }
 
 /*
  * Reports an exchange on which another policy displaces the alternate exchange
- * of a policy, or may.
+ * of a policy.
  */
 static void check_exchange(struct lq_vhost_lint *lint,
                            struct checked_policy *use,
@@ -159,12 +204,9 @@ static void check_exchange(struct lq_vhost_lint *lint,
     }
     const bool is_outranked =
         note_match(graph->live, use, LQ_TARGET_EXCHANGE, name, winner);
-    const struct lq_live_policy *const other =
-        use->sets_alternate ? winner_without_alternate(graph, name) : NULL;
 
-    if (!other ||
-        lq_policy_applies(graph->live, use->policy, LQ_TARGET_EXCHANGE) !=
-            LQ_MATCH_YES ||
+    if (!is_outranked || !use->sets_alternate ||
+        sets(winner->policy, ALTERNATE) ||
         lq_live_argument(&exchange->arguments, ALTERNATE) ||
         !lq_vhost_needs_alternate(graph, name)) {
         return;
@@ -176,11 +218,9 @@ static void check_exchange(struct lq_vhost_lint *lint,
                        LQ_LINT_POLICY_OUTRANKED, LILYQ_SEVERITY_WARNING,
                        lq_format(graph->arena,
                                  "exchange '%s' lacks the alternate exchange "
-                                 "that policy '%s' sets, %s policy '%s' %s",
-                                 name, use->policy->name,
-                                 is_outranked ? "since" : "if", other->name,
-                                 is_outranked ? "has a higher priority"
-                                              : "wins a tie of priorities"));
+                                 "that policy '%s' sets, since policy '%s' %s",
+                                 name, use->policy->name, winner->policy->name,
+                                 why_preferred(winner->policy, use->policy)));
 }
 
 static void report_unused(struct lq_vhost_lint *lint,
@@ -188,11 +228,16 @@ static void report_unused(struct lq_vhost_lint *lint,
                           const struct lq_policy *planned, bool of_operator)
 {
     struct lq_arena *const arena = lint->graph->arena;
+    const enum lq_live_scope scope = use->policy->scope;
+    /* no object that an application declares can get this route either */
+    const bool is_void = scope == LQ_LIVE_EXCHANGES
+                             ? use->sets_route
+                             : use->sets_alternate && scope != LQ_LIVE_ALL;
     const char *why = NULL;
 
     if (use->outranked_by) {
-        why = lq_format(arena, "policy '%s' has a higher priority",
-                        use->outranked_by->name);
+        why = lq_format(arena, "policy '%s' %s", use->outranked_by->name,
+                        why_preferred(use->outranked_by, use->policy));
     } else if (use->out_of_scope) {
         why = lq_format(arena,
                         "it matches '%s', but its apply-to (%s) or its keys "
@@ -204,7 +249,8 @@ static void report_unused(struct lq_vhost_lint *lint,
             planned->pattern);
     }
     lq_vhost_report_at(
-        lint, planned->place, LQ_LINT_POLICY_UNUSED, LILYQ_SEVERITY_NOTE,
+        lint, planned->place, LQ_LINT_POLICY_UNUSED,
+        is_void ? LILYQ_SEVERITY_WARNING : LILYQ_SEVERITY_NOTE,
         lq_format(arena, "%spolicy '%s' has no effect in these files: %s",
                   of_operator ? "operator " : "", planned->name, why));
 }
@@ -221,6 +267,7 @@ static void check_policies(struct lq_vhost_lint *lint, bool of_operator,
     struct checked_policy *const uses =
         lq_alloc_array(graph->arena, ready->count, sizeof(*uses));
     const size_t *found = NULL;
+    bool may_find = !lint->only_errors;
 
     if (!uses || !ready->index) {
         return;
@@ -236,9 +283,10 @@ static void check_policies(struct lq_vhost_lint *lint, bool of_operator,
             .sets_limit =
                 sets(policy, "message-ttl") || sets(policy, "max-length"),
             .sets_alternate = sets(policy, ALTERNATE),
-            .is_accounted_for = !lint->input};
+            .is_accounted_for = !lint->input || lint->only_errors};
+        may_find |= uses[i].sets_route || uses[i].sets_ttl;
     }
-    for (size_t i = 0; i < graph->count; ++i) {
+    for (size_t i = 0; may_find && i < graph->count; ++i) {
         const struct lq_queue_node *const node = &graph->nodes[i];
         const size_t count =
             lq_pattern_index_find(ready->index, node->queue->name, &found);
@@ -246,6 +294,9 @@ static void check_policies(struct lq_vhost_lint *lint, bool of_operator,
         for (size_t k = 0; k < count; ++k) {
             check_queue(lint, &uses[found[k]], node, of_operator);
         }
+    }
+    if (lint->only_errors) {
+        return;
     }
     for (size_t i = 0; !of_operator && i < graph->live->exchanges.count; ++i) {
         const struct lq_live_exchange *const exchange =

@@ -3,11 +3,14 @@
 
 #include "core/base/text.h"
 #include "core/routing/follow.h"
+#include "core/routing/keys.h"
 
 #include <string.h>
 
 /* So many narrower keys are tried for one retry. */
 #define KEYS_MAX 64
+/* So many names of queues are compared with patterns of keys, in all. */
+#define COMPARED_NAMES_MAX 250000
 
 #define DLX "x-dead-letter-exchange"
 #define INCOMPLETE "the definitions are incomplete"
@@ -41,11 +44,12 @@ static const char *exchange_text(struct lq_arena *arena,
 }
 
 static const char *why_unroutable(const struct lq_vhost_lint *lint,
-                                  const struct lq_queue_node *node)
+                                  const struct lq_queue_node *node,
+                                  struct lq_routing_key lost)
 {
     const struct lq_queue_graph *const graph = lint->graph;
     const char *const exchange = exchange_text(graph->arena, node);
-    const char *const key = key_text(graph->arena, node->worst_key);
+    const char *const key = key_text(graph->arena, lost);
 
     if (!*node->exchange) {
         return lq_format(graph->arena,
@@ -59,8 +63,8 @@ static const char *why_unroutable(const struct lq_vhost_lint *lint,
     if (!lq_live_is_source(graph->live, node->exchange)) {
         return lq_format(graph->arena, "nothing is bound to %s", exchange);
     }
-    const char *const wildcard = lq_router_literal_wildcard(
-        graph->router, node->exchange, node->worst_key);
+    const char *const wildcard =
+        lq_router_literal_wildcard(graph->router, node->exchange, lost);
     if (wildcard) {
         return lq_format(graph->arena,
                          "%s is direct, so its binding '%s' is no wildcard and "
@@ -154,23 +158,49 @@ bool lq_vhost_is_left_open(const struct lq_vhost_lint *lint,
     return true;
 }
 
-/* Whether the unroutable key arrives only if one policy wins a tie elsewhere.
- */
-static bool has_key_from_tie(const struct lq_queue_node *node)
+/* Whether the name of a queue other than `node` may be among these keys. */
+static bool may_name_queue(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node,
+                           struct lq_routing_key keys)
 {
-    bool is_from_tie = false;
+    for (size_t i = 0; i < lint->graph->count; ++i) {
+        const struct lq_queue_node *const other = &lint->graph->nodes[i];
 
-    for (const struct lq_queue_edge *edge = node->in; edge && !node->key;
-         edge = edge->next_in) {
-        if (lq_str_equal(edge->key.text, node->worst_key.text)) {
-            if (!edge->from->facts.in_force.policy.rival ||
-                lq_vhost_is_known(edge->from)) {
-                return false;
-            }
-            is_from_tie = true;
+        if (++lint->compared_names > COMPARED_NAMES_MAX ||
+            (other != node && lq_key_may_be(keys, name_of(other)))) {
+            return true;
         }
     }
-    return is_from_tie;
+    return false;
+}
+
+/*
+ * Whether some dead letters reach no queue, and with which `key`. The router
+ * does not compare a pattern of keys with the names of all queues.
+ */
+static bool find_unroutable(struct lq_vhost_lint *lint,
+                            const struct lq_queue_node *node,
+                            struct lq_routing_key *key)
+{
+    *key = node->worst_key;
+    if (node->routed == LQ_MATCH_NO || *node->exchange) {
+        return node->routed == LQ_MATCH_NO;
+    }
+    const struct lq_array keys = lq_queue_keys(lint->graph, node);
+    bool is_found = false;
+
+    for (size_t i = 0; i < keys.count; ++i) {
+        const struct lq_routing_key *const at = lq_array_at(&keys, i);
+
+        /* the order of the bindings must not choose the key */
+        if (at->is_pattern && !lq_key_is_any(*at) &&
+            (!is_found || strcmp(at->text, key->text) < 0) &&
+            !may_name_queue(lint, node, *at)) {
+            *key = *at;
+            is_found = true;
+        }
+    }
+    return is_found;
 }
 
 static void check_routed(struct lq_vhost_lint *lint,
@@ -185,19 +215,17 @@ static void check_routed(struct lq_vhost_lint *lint,
         return;
     }
     const bool is_open = lq_vhost_is_left_open(lint, node->exchange);
-    if (node->routed == LQ_MATCH_NO && !is_open &&
+    struct lq_routing_key key;
+
+    if (!is_open && find_unroutable(lint, node, &key) &&
         !may_return_by_cc(graph, node)) {
         lq_map_keep(&lint->faulty_exchanges, node->exchange, node);
-        lq_vhost_report_as(
-            lint, node, LQ_LINT_UNROUTABLE,
-            has_key_from_tie(node) ? LILYQ_SEVERITY_WARNING
-                                   : LILYQ_SEVERITY_ERROR,
-            "%s %s: %s",
-            node->purpose == LQ_PURPOSE_WAITING ? "delayed messages"
-                                                : "dead letters",
-            lq_vhost_at_least_once(node) ? "cannot leave the queue"
-                                         : "are lost",
-            why_unroutable(lint, node));
+        lq_vhost_report(lint, node, LQ_LINT_UNROUTABLE, "%s %s: %s",
+                        node->purpose == LQ_PURPOSE_WAITING ? "delayed messages"
+                                                            : "dead letters",
+                        lq_vhost_at_least_once(node) ? "cannot leave the queue"
+                                                     : "are lost",
+                        why_unroutable(lint, node, key));
     } else {
         lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
                         "it is unknown whether %s routes all dead letters: %s",
@@ -458,7 +486,10 @@ static void report_neighbour(struct lq_vhost_lint *lint,
     enum lq_lint_code code = LQ_LINT_DEAD_LETTER_CROSSING;
     const char *effect = "its consumer gets these dead letters";
 
-    if (is_waiting(node)) {
+    if (is_waiting(other)) {
+        code = LQ_LINT_DELAY_FANS_OUT;
+        effect = "each retry waits in both queues";
+    } else if (is_waiting(node)) {
         code = LQ_LINT_RETRY_EXCHANGE_LOOP;
         effect = "it gets each retry at once";
     } else if (other == node->named_after) {
@@ -471,6 +502,16 @@ static void report_neighbour(struct lq_vhost_lint *lint,
     lq_vhost_report(
         lint, node, code, "'%s' is also bound to '%s' with key '%s': %s",
         name_of(other), binding->source, binding->routing_key, effect);
+}
+
+/* Whether `other` is a work queue with a route, or a second waiting queue. */
+static bool passes_on_too(const struct lq_queue_node *node,
+                          const struct lq_queue_node *other)
+{
+    if (is_waiting(other)) {
+        return is_waiting(node);
+    }
+    return lq_live_text(other->queue, DLX) != NULL;
 }
 
 /*
@@ -502,9 +543,8 @@ void lq_vhost_check_neighbours(struct lq_vhost_lint *lint,
             /* lint/routes.c has the pairs of entries */
             if (other != node && routing.items[i].certain &&
                 !(lq_vhost_entry(lint, node) && lq_vhost_entry(lint, other)) &&
-                (other->named_after
-                     ? other->named_after != node->named_after
-                     : lq_live_text(other->queue, DLX) && !is_waiting(other))) {
+                (other->named_after ? other->named_after != node->named_after
+                                    : passes_on_too(node, other))) {
                 report_neighbour(lint, node, other, at);
             }
         }
@@ -528,8 +568,7 @@ void lq_vhost_check_routes(struct lq_vhost_lint *lint,
     if (!lq_vhost_retries_alone(node)) {
         check_retries(lint, node);
     }
-    /* the edges that arrive are those of only one winner of a tie */
-    if (node->in || lint->tie) {
+    if (node->in) {
         check_cycles(lint, node);
     }
 }

@@ -2,12 +2,16 @@
 #include "compare/lint/vhost.h"
 
 #include "compare/lint/run.h"
+#include "compare/lint/spelling.h"
 #include "core/base/text.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #define DEFAULT_SEGMENT_BYTES 500000000
+/* A dead-letter queue that keeps messages so long gives people time to act. */
+#define RETENTION_MILLIS 86400000
+#define TINY_BYTES 1024
 
 const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node,
@@ -80,7 +84,8 @@ const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
     return limit.number < 0 ? NULL : lq_vhost_setting(lint, node, argument);
 }
 
-bool lq_vhost_is_relevant(const struct lq_live_policy *policy)
+/* Whether a policy, which may be NULL, sets a key that these checks read. */
+static bool is_relevant(const struct lq_live_policy *policy)
 {
     static const char *const prefixes[] = {"dead-letter-", "delivery-limit",
                                            "expires",      "max-length",
@@ -96,17 +101,27 @@ bool lq_vhost_is_relevant(const struct lq_live_policy *policy)
     return false;
 }
 
-static bool is_open(const struct lq_winner *winner)
+void lq_vhost_check_tie(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node)
 {
-    return winner->doubtful ||
-           (winner->rival && (lq_vhost_is_relevant(winner->policy) ||
-                              lq_vhost_is_relevant(winner->rival)));
+    const struct lq_in_force *const in_force =
+        &lint->undecided->nodes[node - lint->graph->nodes].facts.in_force;
+    const struct lq_winner tie =
+        in_force->policy.rival ? in_force->policy : in_force->operator_policy;
+
+    if (tie.policy && tie.rival &&
+        (is_relevant(tie.policy) || is_relevant(tie.rival))) {
+        lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
+                        "policies '%s' and '%s' have the same priority, and it "
+                        "is unknown which one applies",
+                        tie.policy->name, tie.rival->name);
+    }
 }
 
 bool lq_vhost_is_known(const struct lq_queue_node *node)
 {
-    return !is_open(&node->facts.in_force.policy) &&
-           !is_open(&node->facts.in_force.operator_policy) &&
+    return !node->facts.in_force.policy.doubtful &&
+           !node->facts.in_force.operator_policy.doubtful &&
            (node->type || !node->facts.in_force.policy.policy);
 }
 
@@ -196,6 +211,16 @@ static void check_strategy(struct lq_vhost_lint *lint,
     }
 }
 
+/* Whether a queue gets the retries of a queue that outlasts it. */
+static bool delays_for_lasting(const struct lq_queue_node *node)
+{
+    const struct lq_queue_node *const served = node->out ? node->out->to : NULL;
+
+    return served && served->ttl < 0 && lq_vhost_retries_alone(served) &&
+           served->out->to == node && !lq_vhost_is_transient(served) &&
+           lq_queue_number(served, "x-expires") < 0;
+}
+
 /*
  * The next three checks judge `node` by the settings of `under`, which is the
  * node itself or a copy from lq_node_under().
@@ -214,9 +239,11 @@ static void check_expires(struct lq_vhost_lint *lint,
                             lq_live_text(node->queue, "x-dead-letter-exchange");
 
     if (expires.value && (node->purpose != LQ_PURPOSE_WORK || is_lasting)) {
-        lq_vhost_report(
+        lq_vhost_report_as(
             lint, node,
             expires.policy ? LQ_LINT_POLICY_DELETES : LQ_LINT_QUEUE_EXPIRES,
+            expires.policy || delays_for_lasting(node) ? LILYQ_SEVERITY_ERROR
+                                                       : LILYQ_SEVERITY_WARNING,
             "the broker deletes this %s queue with its messages when it is "
             "unused (%s); arriving messages do not count as use",
             kinds[node->purpose], lq_vhost_setting(lint, under, "x-expires"));
@@ -264,7 +291,7 @@ static void check_under(struct lq_vhost_lint *lint,
     const bool has_policy =
         in_force->policy.policy || in_force->operator_policy.policy;
 
-    if (has_policy || !lint->only_errors) {
+    if (has_policy || !lint->only_errors || (node->in && node->out)) {
         check_expires(lint, node, under);
     }
     if (!has_policy) {
@@ -307,6 +334,77 @@ static void check_name(struct lq_vhost_lint *lint,
     }
 }
 
+bool lq_vhost_is_named_as_delay(const struct lq_queue_node *node)
+{
+    char letters[LQ_LETTERS_SIZE];
+
+    if (!(node->hints & LQ_HINT_WAITING) || (node->hints & LQ_HINT_DEAD)) {
+        return false;
+    }
+    (void)lq_name_letters(node->queue->name, letters);
+    return node->hints != LQ_HINT_DELAY || strstr(letters, "delay") ||
+           strstr(letters, "wait");
+}
+
+/* Checks a queue with a TTL and without a dead-letter exchange. */
+static void check_expired(struct lq_vhost_lint *lint,
+                          const struct lq_queue_node *node)
+{
+    const bool retries = (node->hints & LQ_HINT_RETRY) != 0;
+
+    if (retries ||
+        ((node->hints & LQ_HINT_WAITING) && !lq_node_is_consumed(node))) {
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_MESSAGES_DISCARDED,
+            retries || lq_vhost_is_named_as_delay(node) ? LILYQ_SEVERITY_WARNING
+                                                        : LILYQ_SEVERITY_NOTE,
+            "messages that expire (%s) are deleted, not retried: "
+            "the queue has no dead-letter exchange",
+            lq_vhost_setting(lint, node, "x-message-ttl"));
+    }
+}
+
+/* Checks a queue with a dead-letter routing key, but no such exchange. */
+static void check_lone_key(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node)
+{
+    static const char argument[] = "x-dead-letter-routing-key";
+    const struct lq_live_policy *const policy =
+        lq_setting_of(&node->facts, argument).policy;
+    const enum lilyq_severity severity =
+        policy ? lq_vhost_severity_without(lint, policy, NULL)
+               : LILYQ_SEVERITY_WARNING;
+
+    /* without its exchange, a waiting queue looks like a dead-letter queue */
+    if (node->purpose != LQ_PURPOSE_DLQ ||
+        (node->ttl >= 0 && severity == LILYQ_SEVERITY_ERROR)) {
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_UNROUTABLE, severity,
+            "dead letters are lost: the queue has %s, but no dead-letter "
+            "exchange",
+            lq_vhost_setting(lint, node, argument));
+    }
+}
+
+/*
+ * Finds a limit in the files that was meant in a larger unit. A work queue may
+ * be meant to hold only a few small messages.
+ */
+static void check_bytes(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node)
+{
+    static const char argument[] = "x-max-length-bytes";
+    const int64_t bytes = lq_queue_number(node, argument);
+
+    if (lint->input && bytes > 0 && bytes < TINY_BYTES) {
+        lq_vhost_report_as(
+            lint, node, LQ_LINT_BYTES_BELOW_MESSAGE,
+            node->in ? LILYQ_SEVERITY_ERROR : LILYQ_SEVERITY_WARNING,
+            "a single ordinary message exceeds the limit in bytes (%s)",
+            lq_vhost_setting(lint, node, argument));
+    }
+}
+
 static void check_dlq(struct lq_vhost_lint *lint,
                       const struct lq_queue_node *node)
 {
@@ -316,8 +414,12 @@ static void check_dlq(struct lq_vhost_lint *lint,
     if ((node->ttl < 0 && !limit) || !is_last_stop(node)) {
         return;
     }
-    lq_vhost_report(
+    const bool is_retention = !limit && node->ttl >= RETENTION_MILLIS &&
+                              !lq_vhost_is_named_as_delay(node);
+
+    lq_vhost_report_as(
         lint, node, LQ_LINT_MESSAGES_DISCARDED,
+        is_retention ? LILYQ_SEVERITY_NOTE : LILYQ_SEVERITY_WARNING,
         "this dead-letter queue deletes %s%s%s",
         node->ttl >= 0
             ? lq_format(arena, "messages that expire (%s)",
@@ -420,15 +522,12 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
     }
     check_under(lint, node, node);
     check_strategy(lint, node);
+    check_bytes(lint, node);
+    if (node->key && !node->exchange) {
+        check_lone_key(lint, node);
+    }
     if (lint->only_errors) {
         return;
-    }
-    if (node->key && !node->exchange && node->purpose != LQ_PURPOSE_DLQ) {
-        lq_vhost_report_as(
-            lint, node, LQ_LINT_UNROUTABLE, LILYQ_SEVERITY_WARNING,
-            "dead letters are lost: the queue has %s, but no dead-letter "
-            "exchange",
-            lq_vhost_setting(lint, node, "x-dead-letter-routing-key"));
     }
     check_name(lint, node);
     check_delivery_limit(lint, node);
@@ -438,12 +537,8 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
         check_dlq(lint, node);
     } else if (node->purpose == LQ_PURPOSE_WAITING) {
         check_waiting(lint, node);
-    } else if ((node->hints & LQ_HINT_RETRY) && node->ttl >= 0 &&
-               !node->exchange) {
-        lq_vhost_report(lint, node, LQ_LINT_MESSAGES_DISCARDED,
-                        "messages that expire (%s) are deleted, not retried: "
-                        "the queue has no dead-letter exchange",
-                        lq_vhost_setting(lint, node, "x-message-ttl"));
+    } else if (node->ttl >= 0 && !node->exchange) {
+        check_expired(lint, node);
     }
 }
 

@@ -289,6 +289,11 @@ reported_winner(const struct lq_ready_policies *all, enum lq_target target,
     return winner->policy;
 }
 
+static bool first_wins(const struct lq_ready_policies *all)
+{
+    return all->reports && all->reports->first_wins_ties;
+}
+
 static void find(const struct lq_ready_policies *policies,
                  enum lq_target target, const char *name, struct lq_winner *out)
 {
@@ -327,6 +332,8 @@ static void find(const struct lq_ready_policies *policies,
 
     if (winner) {
         *out = (struct lq_winner){.policy = winner, .has_won_tie = true};
+    } else if (out->rival && first_wins(policies)) {
+        out->rival = NULL;
     }
 }
 
@@ -383,7 +390,7 @@ struct lq_array lq_policies_first_possible(const struct lq_ready_policies *all,
     for (size_t i = 0; i < count && found.count < most; ++i) {
         const struct lq_ready_policy *const item = &all->items[numbers[i]];
         const enum lq_match matches =
-            sure && item->policy->priority < sure->priority
+            sure && (first_wins(all) || item->policy->priority < sure->priority)
                 ? LQ_MATCH_NO
                 : match(item, target, name);
 

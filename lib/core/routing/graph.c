@@ -162,29 +162,6 @@ static void route_node(const struct lq_queue_graph *graph,
     }
 }
 
-bool lq_has_same_route(const struct lq_queue_node *a,
-                       const struct lq_queue_node *b)
-{
-    return lq_str_equal_or_null(a->exchange, b->exchange) &&
-           lq_str_equal_or_null(a->key, b->key);
-}
-
-void lq_node_put_in_force(const struct lq_queue_graph *graph,
-                          struct lq_queue_node *node,
-                          struct lq_in_force in_force)
-{
-    const struct lq_queue_node former = *node;
-
-    node->facts.in_force = in_force;
-    read_settings(node);
-    if (!node->exchange) {
-        node->out = NULL;
-        node->routed = LQ_MATCH_NO;
-    } else if (!lq_has_same_route(node, &former)) {
-        route_node(graph, node);
-    }
-}
-
 /*
  * Routes the dead letters of every queue, or `again` of the queues that keep
  * the keys of dead letters that the first pass found to arrive there.

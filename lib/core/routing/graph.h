@@ -82,18 +82,6 @@ struct lq_queue_node lq_node_under(const struct lq_queue_graph *graph,
                                    bool of_operator,
                                    const struct lq_live_policy *policy);
 
-/*
- * Puts policies in force on a node, whose own edges then follow its settings.
- * Its purpose and the edges that arrive in any queue stay as they are.
- */
-void lq_node_put_in_force(const struct lq_queue_graph *graph,
-                          struct lq_queue_node *node,
-                          struct lq_in_force in_force);
-
-/* Whether two nodes have the same dead-letter exchange and key, or none. */
-bool lq_has_same_route(const struct lq_queue_node *a,
-                       const struct lq_queue_node *b);
-
 bool lq_queue_is(const struct lq_queue_node *node, const char *type);
 
 /* Whether the source shows consumers on a queue; a file never does. */

@@ -171,7 +171,7 @@ struct lq_live {
     bool has_max_connections; /* the same; only lq_live_ask_limits() reads it */
     uint64_t max_connections;
     bool shows_internal; /* an exchange was listed with that member */
-    bool assumes_worst;  /* for lint: each possible winner of a tie counts */
+    bool first_wins_ties; /* in the lists of policies; lint/ties.c assumes so */
     const char *const *exchange_types;   /* up to a NULL; NULL: unknown */
     enum lq_live_flag permits_transient; /* non-exclusive queues */
     enum lq_live_flag permits_locator;   /* queue-master-locator */
