@@ -111,6 +111,14 @@ LQ040 LQ040 own p({expires: 9000}) + {operator: true}
 - - quorum p({"delivery-limit": 50, overflow: "reject-publish"})
 END
 
+for order in . reverse; do
+    policies 'p({"queue-version": 2}), p({"queue-version": 1}), p({expires: 9000})'
+    jq --slurpfile p p.json '.policies = ($p[0].policies | map(.vhost = "/") | '$order')' \
+        classic.json >export.json
+    is "$(codes error --definitions export.json classic.ini)" LQ040 \
+        "an export shows no winner, so the worst counts, in the order $order"
+done
+
 # The other codes that the graph finds for entries. Definitions have no keys that a
 # policy could contradict, so a retention is only a warning there.
 tested=LQ075 # needs Lily's own file: toml.t

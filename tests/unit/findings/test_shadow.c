@@ -625,8 +625,6 @@ static void asks_a_queue_for_its_operator_policy(void **state)
     add_operator_policy(&scene.live, "b ^k$", 0, "max-length=999999");
     add_operator_policy(&scene.live, "c ^k$", 0, "expires=5");
     assert_finding(&scene, worst[0]);
-    scene.live.assumes_worst = true;
-    assert_findings(&scene, worst, 2);
     lq_live_queue(&scene.live, "k")->operator_policy = "c";
     assert_finding(&scene, worst[1]);
     lq_live_queue(&scene.live, "k")->operator_policy = "b";
