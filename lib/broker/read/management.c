@@ -318,7 +318,7 @@ static bool has_open_tie(const struct lq_live *live)
         const struct lq_in_force found = lq_policies_find(
             &ready, lq_target_of_type(queue->type), queue->name);
 
-        is_open = found.policy.rival || found.operator_policy.rival;
+        is_open = lq_has_open_tie(&found);
     }
     lq_arena_note(live->arena, lq_arena_status(&scratch, LQ_OK));
     lq_arena_free(&scratch);

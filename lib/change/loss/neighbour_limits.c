@@ -37,20 +37,15 @@ static void find_ranges(const struct lq_queue_graph *graph,
                         const struct lq_queue_node *node,
                         struct limit_range *out)
 {
-    const struct lq_array policies = lq_policies_possible(
-        &graph->policies, false, node->queue, graph->arena);
-    const struct lq_array operators =
-        lq_policies_possible(&graph->policies, true, node->queue, graph->arena);
     struct lq_queue_facts facts = node->facts;
 
     facts.target = lq_target_of_type(node->type);
+    struct lq_winners winners = lq_winners_of(&graph->policies, facts.target,
+                                              node->queue->name, graph->arena);
+
     for (size_t i = 0; i < LIMIT_COUNT; ++i) {
         out[i] = (struct limit_range){.lowest = LQ_UNLIMITED};
-        for (size_t k = 0; k < policies.count * operators.count; ++k) {
-            facts.in_force.policy.policy =
-                lq_array_pointer(&policies, k / operators.count);
-            facts.in_force.operator_policy.policy =
-                lq_array_pointer(&operators, k % operators.count);
+        while (lq_winners_next(&winners, &facts.in_force)) {
             const struct lq_setting setting =
                 lq_setting_of(&facts, arguments[i]);
             const uint64_t limit = limit_of(&setting);

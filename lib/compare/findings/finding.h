@@ -117,8 +117,8 @@ enum lq_finding_code {
     LQ_DEFAULT_TYPE_DIFFERENT, /* of the virtual host: lq_diff_default_type() */
     LQ_OPERATOR_POLICY_IN_FORCE, /* a note: lq_diff_shadowed() */
     /* notes on what owners list: findings/listed.h */
-    LQ_QUEUE_RETIRED,   /* it has left the files, and stays for its messages */
-    LQ_OBJECT_NEEDED,   /* the same, for a retired queue or another owner */
+    LQ_QUEUE_RETIRED,  /* it has left the files, and stays for its messages */
+    LQ_OBJECT_NEEDED,  /* the same, for a retired queue or another owner */
     LQ_OBJECT_RELEASED, /* it has left the files, and only leaves the list */
     LQ_OBJECT_SKIPPED,  /* a file that is not read has it: findings/skipped.h */
     LQ_OBJECT_OF_OTHER, /* it would be left over, but another owner lists it */

@@ -145,9 +145,7 @@ static const struct effect_words drops[] = {
           KEEP_OFF_OR_REFUSE)};
 
 static const struct key keys[] = {
-    {"message-ttl",
-     is_foreign,
-     ALWAYS,
+    {"message-ttl", is_foreign, ALWAYS,
      {WORDS("messages that wait longer are dead-lettered unhandled, and a "
             "classic queue deletes those that the DLQ has no room for",
             KEEP_OFF_OR_PLAN),
@@ -155,9 +153,7 @@ static const struct key keys[] = {
             "deletes those that the main queue has no room for",
             KEEP_OFF),
       WORDS("the broker deletes dead letters that wait longer", KEEP_OFF)}},
-    {"expires",
-     NULL,
-     ALWAYS,
+    {"expires", NULL, ALWAYS,
      {WORDS("the broker deletes the queue with its messages once it has had no "
             "consumer for that long",
             KEEP_OFF),
@@ -173,9 +169,7 @@ static const struct key keys[] = {
      SAME("the queue is full sooner than planned", KEEP_OFF_OR_PLAN)},
     {"max-age", NULL, ALWAYS,
      SAME("the value in force is not as planned", KEEP_OFF)},
-    {"overflow",
-     is_other_overflow,
-     ALWAYS,
+    {"overflow", is_other_overflow, ALWAYS,
      {WORDS("a full queue drops its oldest messages, which become dead letters "
             "untried, instead of refusing new ones, and at-least-once "
             "dead-lettering is off",
@@ -192,9 +186,7 @@ static const struct key keys[] = {
           KEEP_OFF)},
     {"dead-letter-routing-key", is_key_in_use, NEVER,
      SAME("what leaves the DLQ does so with that key", KEEP_OFF)},
-    {"delivery-limit",
-     is_stricter_limit,
-     IN_DLQ,
+    {"delivery-limit", is_stricter_limit, IN_DLQ,
      {WORDS("a message that is requeued that often is dead-lettered, even if "
             "retries are left",
             KEEP_OFF_OR_RAISE),
@@ -651,18 +643,18 @@ static struct lq_array list_winners(const struct shadow *shadow,
         .items = &found->policy, .count = 1, .item_size = sizeof(void *)};
 }
 
-/* Puts a pair of the two lists of `winners` in force. */
-static void put_in_force(const struct shadow *shadow,
-                         const struct lq_array winners[2], size_t pair,
+/* As lq_winners_next(). */
+static bool put_in_force(const struct shadow *shadow,
+                         struct lq_winners *winners,
                          struct lq_queue_facts *actual,
                          struct lq_queue_facts *expected)
 {
+    if (!lq_winners_next(winners, &actual->in_force)) {
+        return false;
+    }
     const struct lq_live_policy *const by_operator =
-        lq_array_pointer(&winners[1], pair % winners[1].count);
+        actual->in_force.operator_policy.policy;
 
-    actual->in_force.policy.policy =
-        lq_array_pointer(&winners[0], pair / winners[1].count);
-    actual->in_force.operator_policy.policy = by_operator;
     /* the files expect any winner of a tie between their own policies */
     if (expected->in_force.policy.rival &&
         is_defined(shadow, actual->in_force.policy.policy, false)) {
@@ -672,6 +664,7 @@ static void put_in_force(const struct shadow *shadow,
         is_defined(shadow, by_operator, true)) {
         expected->in_force.operator_policy.policy = by_operator;
     }
+    return true;
 }
 
 /* Whether a finding from `first` on is about that policy, and as harmful. */
@@ -693,17 +686,16 @@ static void check_keys(struct shadow *shadow, struct lq_queue_facts actual,
 {
     const struct lq_diff *const diff = shadow->differ.diff;
     struct lq_in_force found = actual.in_force;
-    const struct lq_array winners[] = {
+    struct lq_winners winners = {
         list_winners(shadow, &shadow->policies.policies, actual.target,
                      &found.policy),
         list_winners(shadow, &shadow->policies.operator_policies, actual.target,
-                     &found.operator_policy)};
-    const size_t pairs = winners[0].count * winners[1].count;
-    const bool needs_all = pairs > 1 && !shadow->is_in_files;
+                     &found.operator_policy),
+        0};
+    const bool needs_all = lq_has_open_tie(&found) && !shadow->is_in_files;
     unsigned present = 0;
 
-    for (size_t i = 0; i < pairs; ++i) {
-        put_in_force(shadow, winners, i, &actual, &expected);
+    while (put_in_force(shadow, &winners, &actual, &expected)) {
         present |= keys_of(shadow, &actual.in_force);
     }
     for (const struct key *key = keys; present; ++key, present >>= 1) {
@@ -713,12 +705,11 @@ static void check_keys(struct shadow *shadow, struct lq_queue_facts actual,
         if (!(present & 1) || !lq_policy_key_is_for(key->name, actual.target)) {
             continue;
         }
-        for (size_t i = 0; needs_all && i < pairs; ++i) {
-            put_in_force(shadow, winners, i, &actual, &expected);
+        while (needs_all &&
+               put_in_force(shadow, &winners, &actual, &expected)) {
             counts = counts && is_shadowed(shadow, key, &actual, &expected);
         }
-        for (size_t i = 0; i < pairs; ++i) {
-            put_in_force(shadow, winners, i, &actual, &expected);
+        while (put_in_force(shadow, &winners, &actual, &expected)) {
             const struct lq_setting value = lq_setting_of(&actual, key->name);
 
             if (!value.policy) {

@@ -415,3 +415,37 @@ bool lq_is_possible(const struct lq_array *possible,
     }
     return false;
 }
+
+struct lq_policies lq_policies_unreported(struct lq_policies policies)
+{
+    policies.policies.reports = policies.operator_policies.reports = NULL;
+    return policies;
+}
+
+struct lq_winners lq_winners_of(const struct lq_policies *policies,
+                                enum lq_target target, const char *name,
+                                struct lq_arena *arena)
+{
+    return (struct lq_winners){
+        lq_policies_first_possible(&policies->policies, target, name, SIZE_MAX,
+                                   arena),
+        lq_policies_first_possible(&policies->operator_policies, target, name,
+                                   SIZE_MAX, arena),
+        0};
+}
+
+bool lq_winners_next(struct lq_winners *winners, struct lq_in_force *in_force)
+{
+    const size_t count = winners->operator_policies.count;
+    const size_t pair = winners->next++;
+
+    if (pair >= winners->policies.count * count) {
+        winners->next = 0;
+        return false;
+    }
+    in_force->policy.policy =
+        lq_array_pointer(&winners->policies, pair / count);
+    in_force->operator_policy.policy =
+        lq_array_pointer(&winners->operator_policies, pair % count);
+    return true;
+}

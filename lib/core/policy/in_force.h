@@ -136,4 +136,26 @@ struct lq_array lq_policies_first_possible(const struct lq_ready_policies *all,
 bool lq_is_possible(const struct lq_array *possible,
                     const struct lq_live_policy *policy);
 
+/* The same policies, with every tie open whatever an object reports. */
+struct lq_policies lq_policies_unreported(struct lq_policies policies);
+
+/* Iterates over the pairs of a possible policy and operator policy. */
+struct lq_winners {
+    struct lq_array policies;
+    struct lq_array operator_policies;
+    size_t next;
+};
+
+struct lq_winners lq_winners_of(const struct lq_policies *policies,
+                                enum lq_target target, const char *name,
+                                struct lq_arena *arena);
+
+/* Puts the next pair in force. After the last, it rewinds and returns false. */
+bool lq_winners_next(struct lq_winners *winners, struct lq_in_force *in_force);
+
+static inline bool lq_has_open_tie(const struct lq_in_force *in_force)
+{
+    return in_force->policy.rival || in_force->operator_policy.rival;
+}
+
 #endif

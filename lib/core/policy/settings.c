@@ -22,7 +22,7 @@ static struct lq_queue_facts with_policies(struct lq_queue_facts facts,
             lq_live_has(policies->live, LQ_LIVE_HAS_POLICIES) &&
             lq_live_has(policies->live, LQ_LIVE_HAS_OPERATOR_POLICIES) &&
             !found->policy.doubtful && !found->operator_policy.doubtful &&
-            !found->policy.rival && !found->operator_policy.rival;
+            !lq_has_open_tie(found);
     }
     return facts;
 }

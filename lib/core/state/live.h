@@ -127,8 +127,7 @@ struct lq_live_policy {
     enum lq_live_scope scope;
     double priority; /* the greatest that matches wins */
     struct lq_live_arguments definition;
-    bool is_planned; /* not set yet, so no object's report takes it into account
-                      */
+    bool is_planned; /* not set yet, so no object's report allows for it */
 };
 
 /* One end of a dynamic shovel that names a queue or an exchange. */

@@ -342,6 +342,23 @@ static void survives_any_failed_allocation(void **state)
     assert_true(limit > 30);
 }
 
+static void accepts_a_tie_only_if_the_queue_reports_its_policy(void **state)
+{
+    static const char *const reported[] = {"lilyq-dlq", "other", NULL};
+
+    for (size_t i = 0; i < COUNT(reported); ++i) {
+        struct scene scene;
+
+        restart(*state, SIZE_MAX);
+        open_scene(&scene, *state);
+        add_policy(&scene.live, "other dlq", 5, "max-length=9");
+        set_all(&scene);
+        lq_live_queue(&scene.live, "k.dlq.v2")->policy = reported[i];
+        assert_int_equal(judge(&scene), LQ_OK);
+        assert_int_equal(scene.steps[1].conflict != NULL, i > 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -360,6 +377,7 @@ int main(void)
         TEST(warns_of_buckets_that_the_plan_once_had),
         TEST(warns_of_policies_that_it_once_made),
         TEST(survives_any_failed_allocation),
+        TEST(accepts_a_tie_only_if_the_queue_reports_its_policy),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

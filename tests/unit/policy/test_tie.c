@@ -1,4 +1,6 @@
+#include "core/policy/exchange.h"
 #include "core/policy/meeting.h"
+#include "core/policy/retained.h"
 #include "core/state/planned.h"
 
 #include "../loss/loss_fixture.h"
@@ -113,10 +115,42 @@ static void finds_the_ties_that_take_a_setting_away(void **state)
     }
 }
 
+static void takes_an_exchange_for_federated_while_its_tie_is_open(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_live live = empty_vhost(&fixture->arena);
+    struct lq_live_exchange exchange = {.name = "a"};
+    struct lq_policies policies;
+
+    add_policy(&live, "one a", 0, OTHER)->scope = LQ_LIVE_ALL;
+    add_policy(&live, "two a", 0, "federation-upstream=u")->scope = LQ_LIVE_ALL;
+    assert_int_equal(lq_live_add_exchange(&live, &exchange), LQ_OK);
+    assert_int_equal(lq_policies_init(&policies, &live, live.arena), LQ_OK);
+    assert_true(lq_exchange_is_federated(&policies, "a"));
+    exchange.policy = "one";
+    assert_false(lq_exchange_is_federated(&policies, "a"));
+}
+
+static void keeps_a_queue_in_an_own_policy_that_has_lost_a_tie(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_live live = empty_vhost(&fixture->arena);
+    const struct lq_topology plan = {.owner = "shop"};
+    struct lq_policies policies;
+
+    add_policy(&live, "theirs .*", 0, OTHER);
+    add_policy(&live, "lilyq-dlq ^(a)\\z", 0, "delivery-limit=-1");
+    put_queue(&live, "a", "quorum", "")->policy = "theirs";
+    assert_int_equal(lq_policies_init(&policies, &live, live.arena), LQ_OK);
+    assert_non_null(lq_policy_of_listed(&policies, &plan, NULL, "a"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(finds_the_ties_that_take_a_setting_away),
+        TEST(takes_an_exchange_for_federated_while_its_tie_is_open),
+        TEST(keeps_a_queue_in_an_own_policy_that_has_lost_a_tie),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
