@@ -146,10 +146,16 @@ for name in one two; do
 done
 find_winner
 api PUT "policies/$vhost/$loser" '{"pattern": "^a", "definition": {"max-length": 2}}'
-pika 'for _ in range(5): channel.basic_publish("", "a", "")'
+wait_until 'the statistics show the winner' is_reported
+pika 'for _ in range(5): channel.basic_publish("", "a", "body")'
 jq '.queues[0].arguments = {"x-max-priority": 2}' before.json >d.json
 on_broker sync --dry-run d.json
 like "$status $err" "^4 .*'$loser'" 'a backlog is not moved if a tied policy would drop it'
+for key in max-length-bytes message-ttl; do
+    api PUT "policies/$vhost/$loser" "{\"pattern\": \"^a\", \"definition\": {\"$key\": 9}}"
+    on_broker sync --yes d.json
+    like "$status $(tr -s ' \n' ' ' <<<"$out$err")" "^4 .*'$loser'.*$key deletes" "nor if its $key would"
+done
 api PUT "policies/$vhost/$loser" '{"pattern": "^a.", "definition": {"max-length": 2}}'
 on_broker sync --dry-run -o json d.json
 like "$status $out" '^3 .*lilyq[.]migrate[.]' 'a temporary queue is exempted from such a policy'
@@ -178,6 +184,15 @@ if at_least 4.0; then
     run "$lilyq" lint --url "$url" "${managed[@]}" lilyq.ini
     has "$out" LQ016 'lint warns too'
     hasnt "$out" 'policies = yes' 'and does not advise what is set'
+    new_vhost
+    { queue work 'queue_type = quorum' 'retry_attempts = 1' && queue old 'retry_attempts = 1' &&
+        printf '[broker]\npolicies = yes\n'; } >lilyq.ini
+    on_broker apply lilyq.ini
+    api PUT "policies/$vhost/top" '{"pattern": ".", "priority": 9999, "definition": {"max-length": 900}}'
+    on_broker lint lilyq.ini
+    has "$out" LQ001 'lint warns of retries that a full classic queue loses'
+    has "$out" LQ002 "and of a quorum queue where lilyq's policy is outranked"
+    hasnt "$out" 'policies = yes' 'without that advice either'
 fi
 
 # keep NAME PATTERN: sets a policy as migrate does for a queue that has to wait
@@ -279,6 +294,12 @@ counts=$(grep -c queue_totals heads)
 : >heads
 run "$lilyq" sync --yes "${relayed[@]}"
 is "$status $(grep -c queue_totals heads)" "0 $counts" 'only the first check counts for the warning'
+: >heads
+run "$lilyq" diff "${relayed[@]}"
+hasnt "$(<heads)" 'columns=name,vhost,policy' 'without a tie, no queue is asked for its policy'
+api PUT "policies/$vhost/tied" '{"pattern": "^a", "definition": {"max-length": 9}}'
+run "$lilyq" diff "${relayed[@]}"
+has "$(<heads)" 'columns=name,vhost,policy' 'with a tie, the queues are asked'
 
 new_vhost
 { queue work && queue idle; } >lilyq.ini

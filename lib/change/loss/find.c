@@ -44,23 +44,9 @@ static struct lq_array list_tied(const struct lq_queue_graph *graph,
                                  bool of_operator,
                                  const struct lq_queue_node *node)
 {
-    struct lq_policies all = graph->policies;
+    const struct lq_policies all = lq_policies_unreported(graph->policies);
 
-    all.policies.reports = all.operator_policies.reports = NULL;
     return lq_policies_possible(&all, of_operator, node->queue, graph->arena);
-}
-
-/* Whether a queue would delete moved messages as `to`, but not as `from`. */
-static bool deletes_moved(const struct lq_waiting *waiting,
-                          struct lq_queue_node from, struct lq_queue_node to)
-{
-    const struct lq_queue_limits old = lq_limits_of(&from.facts);
-    const struct lq_queue_limits next = lq_limits_of(&to.facts);
-
-    return (next.messages < old.messages &&
-            next.messages < waiting->messages) ||
-           (next.ttl_millis < old.ttl_millis &&
-            next.ttl_millis < LQ_HARMLESS_MILLIS);
 }
 
 /* Checks a queue and its sources while the graphs have these changed nodes. */
@@ -91,8 +77,7 @@ static void check_under(struct loss_search *search,
 
 /*
  * Checks a queue with each policy, or operator policy, that may be in force
- * before and afterwards. A doubt that the run does not touch is no change,
- * but the broker decides a tie anew for the queue that messages are moved to.
+ * before and afterwards. A doubt that the run does not touch is no change.
  */
 static void check_ties(struct loss_search *search,
                        const struct lq_queue_node *was,
@@ -102,8 +87,6 @@ static void check_ties(struct loss_search *search,
         &search->before->policies, of_operator, was->queue, search->arena);
     const struct lq_array tied = list_tied(search->before, of_operator, was);
     const struct lq_array nexts = list_tied(search->after, of_operator, will);
-    const struct lq_waiting *const waiting =
-        lq_waiting_in(search->change, was->queue->name);
 
     for (size_t i = 0; nexts.count > 0 && i < olds.count * nexts.count; ++i) {
         const struct lq_live_policy *const old =
@@ -111,11 +94,7 @@ static void check_ties(struct loss_search *search,
         const struct lq_live_policy *const next =
             lq_array_pointer(&nexts, i % nexts.count);
 
-        if (lq_is_possible(&nexts, old) && lq_is_possible(&tied, next) &&
-            !(waiting->way == LQ_MOVE &&
-              deletes_moved(
-                  waiting, lq_node_under(search->after, will, of_operator, old),
-                  lq_node_under(search->after, will, of_operator, next)))) {
+        if (lq_is_possible(&nexts, old) && lq_is_possible(&tied, next)) {
             continue;
         }
         const struct lq_live_policy *const rival =

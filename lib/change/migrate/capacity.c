@@ -737,6 +737,62 @@ static struct demand check_room(const struct lq_flows *flows,
     return demand;
 }
 
+/* The argument by which a new queue deletes moved messages, or NULL. */
+static const char *deleting_limit(const struct lq_flows *flows,
+                                  const struct demand *demand,
+                                  const struct lq_queue_facts *facts)
+{
+    const struct lq_queue_limits limits = lq_limits_of(facts);
+    const uint64_t run_millis = flows->run_millis + demand->backlog.messages;
+
+    if (limits.drops_head && limits.messages < demand->backlog.messages) {
+        return "x-max-length";
+    }
+    if (limits.drops_head && limits.bytes < demand->backlog.bytes) {
+        return "x-max-length-bytes";
+    }
+    if (limits.expires_millis <= run_millis) {
+        return "x-expires";
+    }
+    if (limits.ttl_millis <= run_millis &&
+        limits.ttl_millis < demand->after.ttl_millis &&
+        !lq_setting_of(facts, "x-dead-letter-exchange").text) {
+        return "x-message-ttl";
+    }
+    return NULL;
+}
+
+/* The broker decides a tie anew for a new queue, whatever the old one has. */
+static void check_ties(const struct lq_flows *flows,
+                       const struct demand *demand, struct lq_diags *diags)
+{
+    const struct lq_queue *const queue = demand->target->planned;
+    const struct lq_policies all =
+        lq_policies_unreported(flows->migration->future);
+    struct lq_queue_facts facts = lq_facts_of_planned(queue, &all);
+    struct lq_winners winners =
+        lq_winners_of(&all, facts.target, queue->name, flows->arena);
+
+    while (lq_has_open_tie(&facts.in_force) &&
+           lq_winners_next(&winners, &facts.in_force)) {
+        const char *const limit = deleting_limit(flows, demand, &facts);
+        const struct lq_live_policy *const policy =
+            facts.in_force.policy.policy;
+        const struct lq_live_policy *const source =
+            limit ? lq_setting_of(&facts, limit).policy : NULL;
+
+        if (limit && (source || policy)) {
+            lq_error(diags, queue->place,
+                     "policies of the same priority match queue '%s'; if the "
+                     "broker puts '%s' in force for the new queue, %s deletes "
+                     "moved messages: raise the priority of the right "
+                     "policy, or consume the messages first",
+                     queue->name, (source ? source : policy)->name, limit + 2);
+            return;
+        }
+    }
+}
+
 static void check_target(const struct lq_flows *flows,
                          const struct dlx_target *target,
                          struct lq_diags *diags)
@@ -749,6 +805,7 @@ static void check_target(const struct lq_flows *flows,
     if (!item && lq_live_queue(flows->input->live, name)->consumers > 0) {
         return;
     }
+    const size_t errors = diags->error_count;
     struct demand demand = check_room(flows, target, diags);
     if (item) {
         check_ttl(flows, &demand, has_dlq, diags);
@@ -761,6 +818,10 @@ static void check_target(const struct lq_flows *flows,
         check_lossy(&demand, LQ_TEMPORARY, diags);
     } else if (demand.is_renamed) {
         check_consumed(&demand, diags);
+    }
+    if (item && demand.backlog.messages > 0 && diags->error_count == errors &&
+        target->planned->role != LQ_ROLE_RETRY) {
+        check_ties(flows, &demand, diags);
     }
 }
 

@@ -569,11 +569,49 @@ static struct replacement replacement_of(struct lq_replace_query *query,
     return it;
 }
 
-static bool harms_temporary(struct replacement *it)
+static bool expires_soon(const struct replacement *it)
 {
-    return deleting_setting(it) || lowest_length(it) ||
-           temporary_drops_head(it) ||
+    return lq_limits_of(&it->after).expires_millis <= RISKY_EXPIRES_MILLIS;
+}
+
+static bool loses_in_temporary(const struct replacement *it)
+{
+    return deleting_setting(it) ||
            lq_policy_federates(it->temporary.in_force.policy.policy);
+}
+
+static bool harms_temporary(const struct replacement *it)
+{
+    return loses_in_temporary(it) || lowest_length(it) ||
+           temporary_drops_head(it);
+}
+
+/* Gives `facts`, a member of `it`, harmful winners of its open ties, if any. */
+static void assume_worst(struct replacement *it, struct lq_queue_facts *facts,
+                         const char *name,
+                         bool (*harms)(const struct replacement *))
+{
+    const struct lq_in_force found = facts->in_force;
+
+    if (!lq_has_open_tie(&found)) {
+        return;
+    }
+    struct lq_winners winners =
+        lq_winners_of(it->query->after, facts->target, name, it->arena);
+
+    while (lq_winners_next(&winners, &facts->in_force)) {
+        /* the caller may have taken one kind of policy out of force */
+        if (!found.policy.rival) {
+            facts->in_force.policy = found.policy;
+        }
+        if (!found.operator_policy.rival) {
+            facts->in_force.operator_policy = found.operator_policy;
+        }
+        if (harms(it)) {
+            return;
+        }
+    }
+    facts->in_force = found;
 }
 
 bool lq_temporary_needs_policy(struct lq_replace_query *query,
@@ -583,13 +621,7 @@ bool lq_temporary_needs_policy(struct lq_replace_query *query,
 
     it.temporary.in_force.operator_policy = (struct lq_winner){.policy = NULL};
     it.before = it.after; /* what arrives may need the room of the new queue */
-    const struct lq_array possible = lq_policies_first_possible(
-        &query->after->policies, it.temporary.target, it.temporary_name,
-        it.temporary.in_force.policy.rival ? SIZE_MAX : 0, it.arena);
-
-    for (size_t i = 0; i < possible.count && !harms_temporary(&it); ++i) {
-        it.temporary.in_force.policy.policy = lq_array_pointer(&possible, i);
-    }
+    assume_worst(&it, &it.temporary, it.temporary_name, harms_temporary);
     return harms_temporary(&it);
 }
 
@@ -628,6 +660,10 @@ struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
     }
     if (!query->lacks_tag && lq_temporary_needs_policy(query, planned)) {
         it.temporary.in_force.policy = (struct lq_winner){.policy = NULL};
+    }
+    assume_worst(&it, &it.temporary, it.temporary_name, loses_in_temporary);
+    if (it.live->messages > 0 || !it.live->counted) {
+        assume_worst(&it, &it.after, planned->name, expires_soon);
     }
     if (planned->auto_delete && (it.live->messages > 0 || !it.live->counted)) {
         add_obstacle(

@@ -301,6 +301,26 @@ static void needs_it_for_dead_letters_that_come_by_name(void **state)
         strstr(only(&scene, LQ_OBSTACLE_BY_NAME)->reason, "queue 'delay'"));
 }
 
+static void considers_each_policy_of_an_open_tie(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state, "");
+    add_operator_policy(&scene.live, "a ^q.", 0, "max-length=900");
+    add_operator_policy(&scene.live, "b ^q.", 0, "max-length=800");
+    assert_int_equal(obstacles(&scene).count, 0);
+    add_operator_policy(&scene.live, "c ^q.", 0, "message-ttl=500");
+    assert_true(only(&scene, LQ_OBSTACLE_TEMPORARY_POLICY)->refuses);
+
+    open_scene(&scene, *state, "");
+    add_policy(&scene.live, "a ^q$", 0, "delivery-limit=9");
+    add_policy(&scene.live, "b ^q$", 0, "delivery-limit=9 expires=60000");
+    scene.queue->counted = true;
+    assert_int_equal(obstacles(&scene).count, 0);
+    scene.queue->messages = 1;
+    assert_true(only(&scene, LQ_OBSTACLE_EXPIRES)->refuses);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -316,6 +336,7 @@ int main(void)
         TEST(finds_the_shovels_that_name_the_queue),
         TEST(needs_the_users_word_without_a_binding),
         TEST(needs_it_for_dead_letters_that_come_by_name),
+        TEST(considers_each_policy_of_an_open_tie),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
