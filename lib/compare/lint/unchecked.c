@@ -51,9 +51,7 @@ static const char *newer_versions(struct lq_lint_request request,
     struct lq_lint_report later;
     struct lq_diags unseen;
 
-    if (request.options->broker_version || !old.known ||
-        old.major > newest.major ||
-        (old.major == newest.major && old.minor >= newest.minor)) {
+    if (request.options->broker_version || !lq_version_is_outdated(old)) {
         return "";
     }
     lq_diags_init(&unseen, arena);

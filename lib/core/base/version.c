@@ -81,6 +81,14 @@ static uint64_t rank(struct lq_version version)
     return (uint64_t)version.major << 32 | version.minor << 16 | version.patch;
 }
 
+bool lq_version_is_outdated(struct lq_version version)
+{
+    struct lq_version newest = lq_newest_version();
+
+    newest.patch = 0;
+    return version.known && rank(version) < rank(newest);
+}
+
 bool lq_broker_does(struct lq_version version, enum lq_behaviour behaviour)
 {
     const struct lq_version_range range = ranges[behaviour];

@@ -47,6 +47,9 @@ struct lq_version lq_version_of(const char *text);
 /* The newest series on which lilyq is tested. */
 struct lq_version lq_newest_version(void);
 
+/* Whether a version is known, and of an earlier series than that. */
+bool lq_version_is_outdated(struct lq_version version);
+
 /* Whether a broker behaves so. False for an unknown version. */
 bool lq_broker_does(struct lq_version version, enum lq_behaviour behaviour);
 
