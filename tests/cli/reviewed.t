@@ -8,7 +8,7 @@ reserve_port
 
 {
     printf '[broker]\nurl = amqp://%s\nconfirm = yes\n[defaults]\n' "$closed"
-    printf 'retention.%s = 1000\n' {main,retry_bucket,dead_letter}_max_{messages,bytes}
+    printf 'retention.%s = 10000\n' {main,retry_bucket,dead_letter}_max_{messages,bytes}
     printf '[queue:%s]\nexchange_name = x\nrouting_key = k\n' a
 } >lilyq.ini
 "$lilyq" plan >plan.json
@@ -24,7 +24,7 @@ has "$err" "nothing written to $closed" 'which is read once'
 run "$lilyq" plan plan.json
 exits 2 'other commands want the entries'
 
-sed -i 's/max_messages = 1000/max_messages = 2000/; $a retry_attempts = 1' lilyq.ini
+sed -i 's/max_messages = 10000/max_messages = 20000/; $a retry_attempts = 1' lilyq.ini
 run "$lilyq" apply plan.json
 exits 4 'a saved plan that the entries have left behind is not'
 is "$out" '' 'and nothing is reported'

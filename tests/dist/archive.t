@@ -37,7 +37,7 @@ like "$out" "^lilyq $version"$'\nOpenSSL [0-9][^\n]+\nlibcurl [0-9][^\n]+$' \
     '--version names the libraries'
 
 printf '%s\n' '[[rabbitmq.topology.queues]]' {name,exchange_name,routing_key}' = "orders"' \
-    retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7' >empty/lily.toml
+    retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7000' >empty/lily.toml
 inside plan -o tree lily.toml
 has "$out" orders.dlq.v2 'it reads lily.toml'
 

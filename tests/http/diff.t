@@ -9,11 +9,11 @@ cat >lilyq.ini <<'INI'
 exchange_name = x
 routing_key = k
 retention.main_max_messages = 10
-retention.main_max_bytes = 1000
+retention.main_max_bytes = 1000B
 retention.retry_bucket_max_messages = 10
-retention.retry_bucket_max_bytes = 1000
+retention.retry_bucket_max_bytes = 1000B
 retention.dead_letter_max_messages = 10
-retention.dead_letter_max_bytes = 1000
+retention.dead_letter_max_bytes = 1000B
 INI
 export LILYQ_PASSWORD=$password
 

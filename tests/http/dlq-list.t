@@ -11,11 +11,11 @@ exchange_name = x
 routing_key = $name
 queue_type = quorum
 retention.main_max_messages = 10
-retention.main_max_bytes = 1000
+retention.main_max_bytes = 1000B
 retention.retry_bucket_max_messages = 10
-retention.retry_bucket_max_bytes = 1000
+retention.retry_bucket_max_bytes = 1000B
 retention.dead_letter_max_messages = 400
-retention.dead_letter_max_bytes = 1000
+retention.dead_letter_max_bytes = 1000B
 INI
 done >lilyq.ini
 export LILYQ_PASSWORD=$password

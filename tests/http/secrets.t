@@ -23,11 +23,11 @@ exchange_name = orders
 routing_key = orders.created
 retry_attempts = 1
 retention.main_max_messages = 1
-retention.main_max_bytes = 1
+retention.main_max_bytes = 1B
 retention.retry_bucket_max_messages = 1
-retention.retry_bucket_max_bytes = 1
+retention.retry_bucket_max_bytes = 1B
 retention.dead_letter_max_messages = 1
-retention.dead_letter_max_bytes = 1
+retention.dead_letter_max_bytes = 1B
 END
 
 echoes() {

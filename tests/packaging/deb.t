@@ -48,7 +48,7 @@ run enter lilyq --version
 is "$status ${out%%$'\n'*}" "0 lilyq $version" 'lilyq has the version of the source tree'
 
 printf '%s\n' '[[rabbitmq.topology.queues]]' {name,exchange_name,routing_key}' = "orders"' \
-    retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7' >system/work/lily.toml
+    retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7000' >system/work/lily.toml
 run enter lilyq apply lily.toml
 exits 0 'it applies a lily.toml'
 is "$(queue_type orders)" classic 'the broker has the queue'
