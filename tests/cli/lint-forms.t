@@ -136,6 +136,7 @@ LQ048 LQ048 classic p({"message-ttl": 5000, "dead-letter-exchange": "shop", "dea
 LQ055 LQ055 quorum p({"delayed-retry-type": "all", "delayed-retry-min": 5})
 LQ040 LQ040 classic p({"queue-version": 2}), p({expires: 9000})
 LQ034 LQ034 quorum p({overflow: "reject-publish"}), p({overflow: "drop-head"})
+LQ022 LQ022 classic p({"max-length-bytes": 256})
 LQ070 LQ070 classic p({"alternate-exchange": "gone"}) + {"apply-to": "exchanges"}
 LQ056 LQ056 classic p({"max-length": 5}), p({"max-length": 6})
 END

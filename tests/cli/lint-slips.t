@@ -73,14 +73,20 @@ n56 add("wait"; 0; delay.definition + {"message-ttl": 200})
 n73,w59,w59 add("events"; 0; keep.definition + {"max-length": 5}) | other("events"; 0)
 e59,n56 other("yard"; 0) | neutral
 e59,n56,n72,w71 route.pattern = "^work"
+e59,n56 other("work.wait"; 0) | walk(if type == "string" then gsub("work.wait"; "work.dlq") else . end)
+e59,n52,n56 other("yard"; 0) | .queues[1].arguments."x-message-ttl" = 86400000 | del(delay.definition."message-ttl") | neutral
+e59,n56,n72 other("yard"; 0) | .queues[1].arguments = to(""; "work") | delay.definition = {"message-ttl": 9} | neutral
 # Dead letters need the alternate exchange that only one winner sets.
 e47,n69,w59 route.definition."dead-letter-routing-key" = "x" | keep.pattern = "events|retry" | add("retry"; 0; {"federation-upstream": "u"})
-# A cycle of TTLs would need one policy on each queue, but one policy wins on both.
-n56,n56,w52 queue("a"; to(""; "b")) | queue("b"; {"x-message-ttl": 9}) | add("^[ab]$"; 0; {"message-ttl": 9}) | add("^[ab]$"; 0; {"dead-letter-exchange": "", "dead-letter-routing-key": "a"})
+# LQ048 would need one policy on each queue, but one policy wins on both.
+e59,n56,n56,w52 queue("a"; to(""; "b")) | queue("b"; {"x-message-ttl": 9}) | add("^[ab]$"; 0; {"message-ttl": 9}) | add("^[ab]$"; 0; {"dead-letter-exchange": "", "dead-letter-routing-key": "a"})
 # A queue may be meant as an exception to a policy that serves others.
 w59 queue("work2"; {}) | route.pattern = "^work2?$" | other("work2"; 1)
 w59 route.pattern = "^(?!unknown|work.wait)" | other("^work$"; 1)
 e59,w59 route.pattern = "^(?!unknown|work.wait)" | other(route.pattern; 1)
+w59 queue("app.logs"; {}) | add("^app.*"; 0; route.definition) | other("^app.logs$"; 1)
+n73 pair("a"; "a"; "app.end"; {}) | add("end"; 0; {"dead-letter-exchange": "retry", "message-ttl": 9}) | other("app"; 1)
+e59,n72 queue("work.wait2"; {}) | delay.pattern = "wait" | other("^work.wait$"; 1)
 e38,n57 route.definition."delivery-limit" = 5
 # A misspelt argument is an error where the route or the delay needs it.
 - as_arguments
@@ -101,7 +107,10 @@ e62 pair("a"; "a"; "b"; {}) | .queues[4].auto_delete = true
 # LQ052: a name alone makes no error, and a day of retention is a note.
 w52 queue("jobs.delay"; {"x-message-ttl": 100})
 w52 queue("jobsWait"; {"x-message-ttl": 100})
+w52 queue("work.delayed"; {"x-message-ttl": 100})
+n52 queue("kuwait-flight-delayed"; {"x-message-ttl": 100})
 n52 queue("prices.ttl"; {"x-message-ttl": 100})
+- queue("a.dlq"; {}) | queue("meeting_scheduled"; back("a.dlq"))
 - queue("prices"; {"x-message-ttl": 100})
 n52 pair("a"; "a"; "a.dlq"; {"x-message-ttl": 86400000})
 w52 pair("a"; "a"; "a.dlq"; {"x-message-ttl": 86399999})
@@ -115,6 +124,8 @@ n57 pair("a"; "a"; "c"; {}) | pair("b"; "a"; "d"; {})
 - pair("a"; "a"; "c"; back("a"))
 n57,w72 pair("a"; "wait"; "c"; back("a"))
 w72 pair("a"; "a"; "c"; back("work"))
+n72 pair("work1"; "work1"; "c"; back("work"))
+- pair("a"; "a"; "a.dlq"; {}) | queue("b"; to("retry"; "a")) | queue("b.parked"; {})
 w57 route.definition = {"dead-letter-exchange": "rest", "dead-letter-routing-key": "work.wait"}
 w61,w61 reduce ("1", "2") as $i (.; queue("work.retry" + $i; back("work")) | .bindings += [bind("amq.direct"; "k"; "work.retry" + $i)])
 w57 pair("a"; "a"; "a.dlq"; {}) | .queues[3].arguments = {} | walk(if . == "retry" then "dlx" else . end)
@@ -147,7 +158,7 @@ n71 route.definition = (delay.definition | del(."message-ttl"))
 w72 del(delay.definition."message-ttl")
 n72 del(delay.definition."message-ttl") | neutral
 n72 del(delay)
-w72 delay.definition."dead-letter-routing-key" = "unknown"
+n72 delay.definition."dead-letter-routing-key" = "unknown"
 n57 del(route)
 n57 .bindings += [bind("retry"; "unknown"; "work.wait")]
 w72 .queues += [.queues[0] + {name: "unknown.retry"}] | delay.pattern = "wait|retry"
@@ -192,8 +203,7 @@ run "$lilyq" lint --fail-on warning --ignore LQ047:work tie.json
 exits 0 'an --ignore that only one winner needs is not unused'
 
 jq "$words"' reduce range(70) as $i (.; add("unknown"; 0; {"max-length": $i}))' right.json >slip.json
-run "$lilyq" lint slip.json
-has "$err" 'too many policies tie to check each winner' 'lint says if it has left out a winner'
+is "$(findings slip.json)" n56,w56 'a winner that lint leaves out is a warning'
 
 jq "$words"' other("^work$"; 1)' right.json >slip.json
 is "$("$lilyq" lint -q -o sarif slip.json | jq -r '.runs[0].results[].level')" error \

@@ -8,9 +8,6 @@
 /* An average message is hardly smaller than this part of the largest. */
 #define UNLIKELY_FRACTION 4096
 
-/* A queue's bound below this many bytes is meant in a larger unit. */
-#define PLAUSIBLE_BYTES 1024
-
 /* A field of an entry, and its value. */
 struct bound {
     enum lq_entry_field field;
@@ -62,7 +59,7 @@ static void check_queue(struct lq_lint_run *run,
     const char *const harm =
         lq_lint_is_quorum(logical) ? "is full with" : "never takes";
 
-    if (bounds->bytes.most < lq_min(largest, PLAUSIBLE_BYTES) &&
+    if (bounds->bytes.most < lq_min(largest, LQ_PLAUSIBLE_BYTES) &&
         report_missing_unit(run, logical, bounds->bytes, bounds->queue, harm)) {
         return;
     }

@@ -221,7 +221,9 @@ static enum lq_status lint_entries(const struct lint_input *input,
                               .run = lint_on_source,
                               .context =
                                   &(struct vhost_job){input, vhost, NULL},
-                              .diags = input->diags},
+                              .accepted = &input->accepted,
+                              .only_errors = input->request->only_errors,
+                              .arena = input->arena},
         out);
 }
 
@@ -507,7 +509,9 @@ static enum lq_status lint_queues(struct lint_input *input,
                     has_entries && graph->count == 0 ? vhost->entries : NULL,
                 .run = lint_graph,
                 .context = &(struct vhost_job){input, vhost, &check},
-                .diags = input->diags},
+                .accepted = &input->accepted,
+                .only_errors = input->request->only_errors,
+                .arena = input->arena},
             out);
     }
     if (status == LQ_OK && !check.file) {

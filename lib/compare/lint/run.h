@@ -53,6 +53,9 @@ void lq_lint_found_at(struct lq_lint_run *run, enum lq_lint_code code,
 const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,
                                           const struct lq_logical *logical);
 
+/* A queue's bound below this many bytes is meant in a larger unit. */
+#define LQ_PLAUSIBLE_BYTES 1024
+
 /* "VHOST_QUEUE" names a Raft cluster, and an Erlang atom has 255 characters. */
 #define LQ_QUORUM_NAMES_BYTES ((size_t)254)
 

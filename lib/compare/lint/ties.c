@@ -2,6 +2,8 @@
 
 #include "core/base/text.h"
 
+#include <string.h>
+
 /* So many orders are tried. A set of orders has a bit for each. */
 #define ORDERS_MAX 64
 /* So many queues are linted in all, to let each policy win each of its ties. */
@@ -208,10 +210,13 @@ static void add_condition(const struct tie_search *search, uint64_t orders,
     const struct tied_policy *cause =
         queue ? find_cause(lq_map_get(&search->by_queue, queue), orders) : NULL;
 
-    /* with fewer orders than ties, an unrelated winner could fit by chance */
-    for (size_t i = 0; !cause && search->ties.count < search->reports.count &&
-                       i < search->ties.count;
-         ++i) {
+    /* with fewer orders than ties, an unrelated winner can fit by chance */
+    const bool is_clear = search->ties.count < search->reports.count;
+
+    if (cause && !is_clear && !strstr(finding->text, cause->policy->name)) {
+        cause = NULL;
+    }
+    for (size_t i = 0; !cause && is_clear && i < search->ties.count; ++i) {
         cause = find_cause(lq_array_pointer(&search->ties, i), orders);
     }
     finding->text =
@@ -273,20 +278,17 @@ static void merge(const struct tie_search *search, struct lq_lint_report *out)
         }
     }
     lq_lint_sort(&out->findings);
-    lq_lint_count(out);
 }
 
 enum lq_status lq_lint_under_ties(const struct lq_tie_lint *lint,
                                   struct lq_lint_report *out)
 {
     const struct lq_live *const live = lint->policies->live;
-    struct lq_arena *const arena = lint->diags->arena;
+    struct lq_arena *const arena = lint->arena;
     struct tie_search search = {.arena = arena,
                                 .ties.item_size = sizeof(void *),
                                 .by_queue.arena = arena,
                                 .reports.item_size = sizeof(*out)};
-    const size_t size = live->queues.count + live->policies.count +
-                        (lint->entries ? lint->entries->queue_count : 0);
 
     if (live->policies.count > 1 || live->operator_policies.count > 1) {
         find_ties(lint, &search);
@@ -294,6 +296,11 @@ enum lq_status lq_lint_under_ties(const struct lq_tie_lint *lint,
     if (search.ties.count == 0) {
         return lint->run(lint->context, live, out);
     }
+    /* matching sixteen policies takes about as long as checking a queue */
+    const size_t size = live->queues.count + live->policies.count +
+                        search.unwon / 16 +
+                        (lint->entries ? lint->entries->queue_count : 0);
+
     for (size_t tried = 0;
          tried < ORDERS_MAX &&
          search.reports.count * size <
@@ -316,11 +323,20 @@ enum lq_status lq_lint_under_ties(const struct lq_tie_lint *lint,
             return lq_arena_status(arena, status);
         }
     }
-    if (search.unwon > 0) {
-        lq_warning(lint->diags, NULL,
-                   "too many policies tie to check each winner: give policies "
-                   "that match the same queue different priorities");
-    }
     merge(&search, out);
+    if (search.unwon > 0 && !lint->only_errors) {
+        const struct lq_lint_finding unchecked = {
+            .code = LQ_LINT_UNKNOWN,
+            .severity = LILYQ_SEVERITY_WARNING,
+            .place.file = out->file,
+            .field = LQ_FIELD_COUNT,
+            .text = "too many policies tie to check each winner",
+            .advice = "give different priorities to policies that match the "
+                      "same name",
+            .reason = lq_accepted_find(lint->accepted, LQ_LINT_UNKNOWN, "")};
+
+        lq_array_add(&out->findings, &unchecked, arena);
+    }
+    lq_lint_count(out);
     return lq_arena_status(arena, LQ_OK);
 }

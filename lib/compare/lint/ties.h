@@ -17,7 +17,9 @@ struct lq_tie_lint {
     enum lq_status (*run)(const void *context, const struct lq_live *live,
                           struct lq_lint_report *out);
     const void *context;
-    struct lq_diags *diags; /* gets a warning if a winner is not judged */
+    const struct lq_array *accepted; /* struct lq_accepted */
+    bool only_errors;
+    struct lq_arena *arena;
 };
 
 /*

@@ -123,10 +123,11 @@ const char *lq_vhost_delivery_limit(const struct lq_vhost_lint *lint,
 bool lq_vhost_is_transient(const struct lq_queue_node *node);
 
 /*
- * Whether its name clearly marks a waiting queue. Words such as "ttl" and
- * "scheduled" do not, since they also name queues that have consumers.
+ * Whether its name clearly marks a waiting queue. Words such as "delayed" and
+ * "ttl" also name work queues, so they count only after another queue's name.
  */
-bool lq_vhost_is_named_as_delay(const struct lq_queue_node *node);
+bool lq_vhost_is_named_as_delay(const struct lq_queue_graph *graph,
+                                const struct lq_queue_node *node);
 
 /* Whether the type of a queue and the policies in force for it are known. */
 bool lq_vhost_is_known(const struct lq_queue_node *node);

@@ -1,10 +1,37 @@
 /* Checks that a retry returns to its queue, and that it waits on the way. */
 #include "compare/lint/vhost.h"
 
+#include "compare/lint/spelling.h"
 #include "core/base/text.h"
 #include "core/routing/follow.h"
 
 #include <string.h>
+
+/* The queue "orders" for the name "orders.retry"; or NULL. */
+static const struct lq_queue_node *find_stem(const struct lq_queue_graph *graph,
+                                             const char *name)
+{
+    const struct lq_queue_node *stem = NULL;
+
+    for (size_t i = 1; name[i] && !stem; ++i) {
+        if (strchr("._-:/", name[i])) {
+            stem = lq_graph_node(graph, lq_strndup(graph->arena, name, i));
+        }
+    }
+    return stem;
+}
+
+bool lq_vhost_is_named_as_delay(const struct lq_queue_graph *graph,
+                                const struct lq_queue_node *node)
+{
+    const char *const name = node->queue->name;
+
+    if (!(node->hints & LQ_HINT_WAITING) || (node->hints & LQ_HINT_DEAD)) {
+        return false;
+    }
+    return node->hints != LQ_HINT_DELAY || lq_name_has_word(name, "delay") ||
+           lq_name_has_word(name, "wait") || find_stem(graph, name);
+}
 
 /* Checks a queue without a TTL whose name says that messages wait there. */
 static void check_without_ttl(struct lq_vhost_lint *lint,
@@ -91,8 +118,11 @@ static enum lilyq_severity
 severity_of_ending(const struct lq_queue_node *served,
                    const struct lq_queue_node *end)
 {
+    char letters[2][LQ_LETTERS_SIZE];
+
     if (!served || end->hints || end->purpose != LQ_PURPOSE_WORK ||
-        lq_has_prefix(end->queue->name, served->queue->name)) {
+        lq_has_prefix(lq_name_letters(end->queue->name, letters[0]),
+                      lq_name_letters(served->queue->name, letters[1]))) {
         return LILYQ_SEVERITY_NOTE;
     }
     return LILYQ_SEVERITY_WARNING;
@@ -134,21 +164,19 @@ static void check_named_return(struct lq_vhost_lint *lint,
     const struct lq_queue_graph *const graph = lint->graph;
     const struct lq_queue_node *const target = node->out->to;
     const char *const name = node->queue->name;
-    const struct lq_queue_node *served = NULL;
 
     if (target->purpose == LQ_PURPOSE_WAITING ||
         lq_has_prefix(name, target->queue->name)) {
         return;
     }
-    for (size_t i = 1; name[i] && !served; ++i) {
-        if (strchr("._-:/", name[i])) {
-            served = lq_graph_node(graph, lq_strndup(graph->arena, name, i));
-        }
-    }
+    const struct lq_queue_node *const served = find_stem(graph, name);
+
+    /* a route was copied only if another queue has it too */
     if (served || (target->hints & LQ_HINT_DLQ)) {
         lq_vhost_report_as(
             lint, node, LQ_LINT_NEVER_RETURNS,
-            severity_of_ending(served, target),
+            target->in->next_in ? severity_of_ending(served, target)
+                                : LILYQ_SEVERITY_NOTE,
             "retries that expire here go to '%s' instead of returning",
             target->queue->name);
     }
@@ -176,7 +204,7 @@ void lq_vhost_check_delay(struct lq_vhost_lint *lint,
         !(node->hints & LQ_HINT_DEAD) && !lq_node_is_consumed(node)) {
         check_without_ttl(lint, node);
     }
-    if (node->ttl >= 0 && lq_vhost_is_named_as_delay(node) &&
+    if (node->ttl >= 0 && lq_vhost_is_named_as_delay(lint->graph, node) &&
         !lq_node_is_consumed(node) && node->out && !node->out->next_out) {
         check_named_return(lint, node);
     }

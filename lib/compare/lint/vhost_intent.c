@@ -118,9 +118,10 @@ bool lq_vhost_is_transient(const struct lq_queue_node *node)
 static void report_transient(struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node)
 {
-    /* an exclusive queue is a client's, and only a name links an unfed queue */
+    /* a client may merely watch dead letters, or take expiries as events */
     const enum lilyq_severity severity =
-        node->in && node->queue->exclusive != LQ_LIVE_YES
+        node->in && node->in->from->ttl < 0 &&
+                node->queue->exclusive != LQ_LIVE_YES
             ? LILYQ_SEVERITY_ERROR
             : LILYQ_SEVERITY_WARNING;
 
@@ -336,7 +337,7 @@ static void check_bypassed(struct lq_vhost_lint *lint,
     /* "orders.dlq" may well be meant for "orders.paid" too */
     if (out && out->certain &&
         (lq_str_equal_or_null(served->key, node->queue->name) ||
-         (node->named_after && other && other != served &&
+         (node->hints == out->to->hints && other && other != served &&
           !extends(served->queue->name, other->queue->name)))) {
         lq_vhost_report(lint, node, LQ_LINT_DLQ_UNFED,
                         "the dead letters of '%s' go to '%s' instead of "

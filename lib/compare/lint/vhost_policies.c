@@ -4,6 +4,8 @@
 #include "core/base/pattern_index.h"
 #include "core/base/text.h"
 
+#include <string.h>
+
 #define ALTERNATE "alternate-exchange"
 /* A name that nobody has written a pattern for. */
 #define ANY_NAME "zqxj"
@@ -68,6 +70,28 @@ static bool is_general(const struct lq_policies *policies,
     return !item || lq_regex_match(item->pattern, ANY_NAME) != LQ_MATCH_NO;
 }
 
+/* Whether `winner`, which may be NULL, is for only some queues of a policy. */
+static bool is_narrower(const struct lq_queue_graph *graph,
+                        const struct lq_live_policy *winner,
+                        const struct lq_live_policy *policy)
+{
+    if (is_general(&graph->policies, policy)) {
+        return !winner || !is_general(&graph->policies, winner) ||
+               (winner->scope != policy->scope &&
+                winner->scope != LQ_LIVE_ALL &&
+                winner->scope != LQ_LIVE_QUEUES);
+    }
+    size_t length = strlen(policy->pattern);
+
+    /* "^app[.]logs$" continues both "^app[.]" and "^app[.].*" */
+    if (length > 2 && lq_str_equal(policy->pattern + length - 2, ".*")) {
+        length -= 2;
+    }
+    return winner && !lq_str_equal(winner->pattern, policy->pattern) &&
+           strncmp(winner->pattern, policy->pattern, length) == 0 &&
+           winner->pattern[length];
+}
+
 enum lilyq_severity
 lq_vhost_severity_without(struct lq_vhost_lint *lint,
                           const struct lq_live_policy *policy,
@@ -90,33 +114,59 @@ lq_vhost_severity_without(struct lq_vhost_lint *lint,
     }
     /* the policy serves other queues, or may serve queues of applications */
     if (lq_map_get(routing, policy->name) ||
-        (is_general(&graph->policies, policy) &&
-         !(winner && is_general(&graph->policies, winner)))) {
+        is_narrower(graph, winner, policy)) {
         return LILYQ_SEVERITY_WARNING;
     }
     return LILYQ_SEVERITY_ERROR;
 }
 
+/*
+ * Whether a queue would delay the dead letters that it gets, if a policy were
+ * in force. Without that policy, it looks like a queue of another kind.
+ */
+static bool would_wait(const struct lq_queue_graph *graph,
+                       const struct lq_queue_node *node,
+                       const struct lq_live_policy *policy)
+{
+    const struct lq_queue_edge *edge = node->in;
+
+    while (edge && edge->from == node) {
+        edge = edge->next_in;
+    }
+    if (!edge || edge->from->purpose == LQ_PURPOSE_WAITING) {
+        return false;
+    }
+    const struct lq_queue_node under =
+        lq_node_under(graph, node, false, policy);
+
+    if (!under.exchange || under.ttl < 0) {
+        return false;
+    }
+    if ((node->hints & LQ_HINT_WAITING) && !(node->hints & LQ_HINT_DEAD)) {
+        return true;
+    }
+    return lq_routing_reaches(
+               lq_router_route(graph->router, under.exchange,
+                               under.key ? LQ_EXACT_KEY(under.key) : edge->key),
+               edge->from->queue->name) != LQ_MATCH_NO;
+}
+
 /* What a queue lacks, needs, and would get from a policy; or NULL. */
-static const char *lacked_setting(struct lq_vhost_lint *lint,
+static const char *lacked_setting(const struct lq_queue_graph *graph,
                                   const struct checked_policy *use,
                                   const struct lq_queue_node *node)
 {
-    bool waits = node->purpose == LQ_PURPOSE_WAITING;
+    const bool lacks_route = use->sets_route && !node->exchange;
 
-    /* without its policy, a waiting queue looks like a queue of another kind */
-    if (!waits && use->sets_route && use->sets_ttl &&
-        !(node->hints & LQ_HINT_DEAD) && node->in) {
-        waits = (node->hints & LQ_HINT_WAITING) ||
-                (node->in->from->purpose == LQ_PURPOSE_WORK &&
-                 lq_vhost_severity_without(lint, use->policy, NULL) ==
-                     LILYQ_SEVERITY_ERROR);
-    }
-    if (use->sets_route && !node->exchange &&
-        (waits || node->purpose != LQ_PURPOSE_DLQ)) {
+    if (lacks_route && node->purpose != LQ_PURPOSE_DLQ) {
         return "dead-letter exchange";
     }
-    return waits && use->sets_ttl && node->ttl < 0 ? "message TTL" : NULL;
+    if ((lacks_route || (use->sets_ttl && node->ttl < 0)) &&
+        (node->purpose == LQ_PURPOSE_WAITING ||
+         would_wait(graph, node, use->policy))) {
+        return lacks_route ? "dead-letter exchange" : "message TTL";
+    }
+    return NULL;
 }
 
 /* Reports a queue that a policy is for, but is not applied to. */
@@ -127,7 +177,7 @@ static void check_queue(struct lq_vhost_lint *lint, struct checked_policy *use,
     const struct lq_winner *const winner =
         of_operator ? &node->facts.in_force.operator_policy
                     : &node->facts.in_force.policy;
-    const char *const lacked = lacked_setting(lint, use, node);
+    const char *const lacked = lacked_setting(lint->graph, use, node);
     const bool lacks_limit =
         lint->input && !lint->only_errors && use->sets_limit && !winner->policy;
 
@@ -167,9 +217,16 @@ static void check_queue(struct lq_vhost_lint *lint, struct checked_policy *use,
         node->queue->exclusive != LQ_LIVE_YES &&
         node->queue->auto_delete != LQ_LIVE_YES) {
         use->is_accounted_for = true;
+        /* a waiting queue needs its policy, whichever other queues have it */
+        const bool ends_retries =
+            node->in && node->purpose != LQ_PURPOSE_WORK &&
+            !is_narrower(lint->graph, winner->policy, use->policy);
+
         lq_vhost_report_as(
             lint, node, LQ_LINT_POLICY_OUTRANKED,
-            lq_vhost_severity_without(lint, use->policy, winner->policy),
+            ends_retries
+                ? LILYQ_SEVERITY_ERROR
+                : lq_vhost_severity_without(lint, use->policy, winner->policy),
             "the queue has no %s: policy '%s' sets one, but only '%s', of %s "
             "priority, applies",
             lacked, use->policy->name, winner->policy->name,
@@ -230,9 +287,9 @@ static void report_unused(struct lq_vhost_lint *lint,
     struct lq_arena *const arena = lint->graph->arena;
     const enum lq_live_scope scope = use->policy->scope;
     /* no object that an application declares can get this route either */
-    const bool is_void = scope == LQ_LIVE_EXCHANGES
-                             ? use->sets_route
-                             : use->sets_alternate && scope != LQ_LIVE_ALL;
+    const bool is_void = scope != LQ_LIVE_ALL &&
+                         use->sets_route != use->sets_alternate &&
+                         use->sets_route == (scope == LQ_LIVE_EXCHANGES);
     const char *why = NULL;
 
     if (use->outranked_by) {

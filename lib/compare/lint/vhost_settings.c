@@ -2,7 +2,6 @@
 #include "compare/lint/vhost.h"
 
 #include "compare/lint/run.h"
-#include "compare/lint/spelling.h"
 #include "core/base/text.h"
 
 #include <inttypes.h>
@@ -11,7 +10,6 @@
 #define DEFAULT_SEGMENT_BYTES 500000000
 /* A dead-letter queue that keeps messages so long gives people time to act. */
 #define RETENTION_MILLIS 86400000
-#define TINY_BYTES 1024
 
 const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node,
@@ -334,18 +332,6 @@ static void check_name(struct lq_vhost_lint *lint,
     }
 }
 
-bool lq_vhost_is_named_as_delay(const struct lq_queue_node *node)
-{
-    char letters[LQ_LETTERS_SIZE];
-
-    if (!(node->hints & LQ_HINT_WAITING) || (node->hints & LQ_HINT_DEAD)) {
-        return false;
-    }
-    (void)lq_name_letters(node->queue->name, letters);
-    return node->hints != LQ_HINT_DELAY || strstr(letters, "delay") ||
-           strstr(letters, "wait");
-}
-
 /* Checks a queue with a TTL and without a dead-letter exchange. */
 static void check_expired(struct lq_vhost_lint *lint,
                           const struct lq_queue_node *node)
@@ -356,8 +342,9 @@ static void check_expired(struct lq_vhost_lint *lint,
         ((node->hints & LQ_HINT_WAITING) && !lq_node_is_consumed(node))) {
         lq_vhost_report_as(
             lint, node, LQ_LINT_MESSAGES_DISCARDED,
-            retries || lq_vhost_is_named_as_delay(node) ? LILYQ_SEVERITY_WARNING
-                                                        : LILYQ_SEVERITY_NOTE,
+            retries || lq_vhost_is_named_as_delay(lint->graph, node)
+                ? LILYQ_SEVERITY_WARNING
+                : LILYQ_SEVERITY_NOTE,
             "messages that expire (%s) are deleted, not retried: "
             "the queue has no dead-letter exchange",
             lq_vhost_setting(lint, node, "x-message-ttl"));
@@ -394,12 +381,16 @@ static void check_bytes(struct lq_vhost_lint *lint,
                         const struct lq_queue_node *node)
 {
     static const char argument[] = "x-max-length-bytes";
-    const int64_t bytes = lq_queue_number(node, argument);
+    const struct lq_setting bytes = lq_setting_of(&node->facts, argument);
 
-    if (lint->input && bytes > 0 && bytes < TINY_BYTES) {
+    /* lint/bounds.c checks the keys of an entry */
+    if (lint->input && bytes.number > 0 && bytes.number < LQ_PLAUSIBLE_BYTES &&
+        (bytes.policy || !lq_vhost_entry(lint, node))) {
         lq_vhost_report_as(
             lint, node, LQ_LINT_BYTES_BELOW_MESSAGE,
-            node->in ? LILYQ_SEVERITY_ERROR : LILYQ_SEVERITY_WARNING,
+            node->in || (node->purpose == LQ_PURPOSE_WAITING && node->ttl >= 0)
+                ? LILYQ_SEVERITY_ERROR
+                : LILYQ_SEVERITY_WARNING,
             "a single ordinary message exceeds the limit in bytes (%s)",
             lq_vhost_setting(lint, node, argument));
     }
@@ -415,7 +406,7 @@ static void check_dlq(struct lq_vhost_lint *lint,
         return;
     }
     const bool is_retention = !limit && node->ttl >= RETENTION_MILLIS &&
-                              !lq_vhost_is_named_as_delay(node);
+                              !lq_vhost_is_named_as_delay(lint->graph, node);
 
     lq_vhost_report_as(
         lint, node, LQ_LINT_MESSAGES_DISCARDED,
@@ -510,6 +501,7 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
     if (lq_vhost_is_known(node) && !lint->only_errors) {
         check_delayed_retry(lint, node);
     }
+    check_bytes(lint, node);
     /* lint/policies.c compares the settings of an entry with its keys */
     if (lq_vhost_entry(lint, node)) {
         return;
@@ -522,7 +514,6 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
     }
     check_under(lint, node, node);
     check_strategy(lint, node);
-    check_bytes(lint, node);
     if (node->key && !node->exchange) {
         check_lone_key(lint, node);
     }

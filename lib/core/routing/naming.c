@@ -66,6 +66,19 @@ static unsigned hint_of(const char *word, size_t length)
     return OTHER;
 }
 
+bool lq_name_has_word(const char *name, const char *word)
+{
+    while (*name) {
+        const size_t length = word_length(name);
+
+        if (lq_ascii_is_word(name, length, word)) {
+            return true;
+        }
+        name += length > 0 ? length : 1;
+    }
+    return false;
+}
+
 /* The hints of the words that start before `end`. */
 static unsigned hints_in(const char *text, const char *end)
 {

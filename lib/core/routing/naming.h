@@ -18,6 +18,9 @@ enum lq_name_hint {
 /* Looks at whole words, in any case: "deadline" and "waitlist" give no hint. */
 unsigned lq_name_hints(const char *name);
 
+/* Whether a whole word of a name is `word`, which is in lower case. */
+bool lq_name_has_word(const char *name, const char *word);
+
 /*
  * Returns the value in `queues` of the queue that a dead-letter queue is named
  * after, such as "orders" for "orders_error" or "dead_letters:orders", or NULL.

@@ -106,7 +106,7 @@ static void matches_topics_in_little_time(void **state)
 static const char *reached(struct lq_live *live, struct fixture *fixture,
                            const char *exchange, const char *key)
 {
-    static const struct lq_policies no_policies;
+    const struct lq_policies no_policies = {.live = live};
     const struct lq_routing routing =
         lq_router_route(lq_router_new(live, &no_policies, &fixture->arena),
                         exchange, key ? LQ_EXACT_KEY(key) : LQ_ANY_KEY);
