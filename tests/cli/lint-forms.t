@@ -101,6 +101,8 @@ LQ034 LQ034 quorum p({overflow: "reject-publish-dlx"})
 LQ040 LQ040 own p({expires: 9000}) + {priority: 6}
 LQ040 LQ040 own p({expires: 9000}) + {operator: true}
 - - own p({expires: 9000})
+- - own p({"delivery-limit": 5000}) + {operator: true}
+LQ040 - own p({"delivery-limit": 3}) + {operator: true}
 - - classic p({expires: 9000}), p({"queue-version": 2}) + {priority: 1}
 - - classic p({expires: 9000}) + {"apply-to": "quorum_queues"}
 - - classic p({expires: 9000}) + {"apply-to": "exchanges"}

@@ -21,6 +21,21 @@ static bool is_alike(const struct lq_finding *a, const struct lq_finding *b)
            a->removes == b->removes && (!a->removes || a->role == b->role);
 }
 
+/* A delivery limit does not, if it is no lower than the broker's default. */
+static bool deletes_in_ordinary_use(const struct lq_lint_run *run,
+                                    const struct lq_finding *finding)
+{
+    const int64_t usual =
+        lq_broker_default(run->settings->version, LQ_DEFAULT_OF_DELIVERY_LIMIT);
+
+    if (!finding->removes || usual < 0 ||
+        !lq_str_equal(finding->field, "delivery-limit")) {
+        return finding->removes;
+    }
+    return lq_live_argument(&finding->policy->definition, finding->field)
+               ->number < usual;
+}
+
 /* Reports one key, with what it does to the entry. */
 static void report_effect(struct lq_lint_run *run, const struct effect *effect)
 {
@@ -50,7 +65,8 @@ static void report_effect(struct lq_lint_run *run, const struct effect *effect)
     } else {
         lq_lint_found(
             run,
-            finding->removes ? LQ_LINT_POLICY_DELETES : LQ_LINT_POLICY_IN_FORCE,
+            deletes_in_ordinary_use(run, finding) ? LQ_LINT_POLICY_DELETES
+                                                  : LQ_LINT_POLICY_IN_FORCE,
             finding->logical, LQ_FIELD_COUNT, "%s (planned: %s)%s%s%s", what,
             planned ? lq_shown(arena, planned) : "none", more,
             finding->removes ? ": " : "",

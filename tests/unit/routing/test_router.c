@@ -192,7 +192,6 @@ static void finds_all_bindings_that_take_a_key(void **state)
 
 static void finds_all_bindings_that_overlap_a_pattern(void **state)
 {
-    static const struct lq_policies no_policies;
     struct fixture *const fixture = *state;
     const char *patterns[PATTERNS_OF_3_WORDS];
     struct lq_router *router = NULL;
@@ -206,7 +205,8 @@ static void finds_all_bindings_that_overlap_a_pattern(void **state)
         mirror_other_queue(&live, patterns[i]);
         mirror_other_binding(&live, "topic", patterns[i], patterns[i]);
     }
-    router = lq_router_new(&live, &no_policies, &fixture->arena);
+    router = lq_router_new(&live, &(struct lq_policies){.live = &live},
+                           &fixture->arena);
     for (size_t i = 0; i < COUNT(patterns); ++i) {
         const struct lq_routing_key key = lq_topic_keys(patterns[i]);
         size_t count = 0;
