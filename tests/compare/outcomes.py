@@ -99,7 +99,8 @@ def stdout_differences(old, new):
 def differences(command, old, new):
     """Return a line for each difference between two outcomes that is not meant."""
     meant = [MEANT[reason] for reason in MEANT.sections()
-             if re.search(MEANT[reason]["command"], command)]
+             if re.search(MEANT[reason]["command"], command)
+             and re.search(MEANT[reason].get("output", ""), new.stdout)]
     for text in filter(None, (entry.get("text") for entry in meant)):
         old, new = (replace(outcome, stdout=re.sub(text, "", outcome.stdout),
                             stderr=re.sub(text, "", outcome.stderr)) for outcome in (old, new))

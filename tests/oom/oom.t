@@ -140,6 +140,8 @@ sweep 'the permissions of many queues survive any failed allocation' '' \
     definition: {"max-length": 1, overflow: "drop-head"}}]' >ruled.json
 sweep 'what policies do survives any failed allocation' '' \
     "$lilyq" lint --definitions ruled.json ignoring.ini
+jq -n '{policies: [range(4) | {name: "p\(.)", pattern: "", definition: {expires: (. + 1)}}]}' >tied.json
+sweep 'a tie survives any failed allocation' '' "$lilyq" lint large.ini tied.json
 for format in text json sarif junit github; do
     sweep "findings as $format survive any failed allocation" '' \
         "$lilyq" lint -o "$format" --broker-version 4.0 --max-retry-window 1s \
