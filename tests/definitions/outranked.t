@@ -162,6 +162,9 @@ like "$status $out" '^3 .*lilyq[.]migrate[.]' 'a temporary queue is exempted fro
 api PUT "policies/$vhost/$loser" '{"pattern": "^a", "definition": {"max-length": 800}}'
 on_broker sync --dry-run d.json
 exits 3 'a tie that leaves room refuses nothing'
+api PUT "policies/$vhost/$loser" '{"pattern": "^a$", "definition": {"max-length": 2, "overflow": "reject-publish"}}'
+on_broker sync --dry-run d.json
+exits 3 'nor does a loser that would only refuse messages'
 
 deploy "$first"
 api PUT "queues/$vhost/app" '{"durable": true}'
