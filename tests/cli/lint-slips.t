@@ -87,6 +87,7 @@ e59,w59 route.pattern = "^(?!unknown|work.wait)" | other(route.pattern; 1)
 w59 queue("app.logs"; {}) | add("^app.*"; 0; route.definition) | other("^app.logs$"; 1)
 n73 pair("a"; "a"; "app.end"; {}) | add("end"; 0; {"dead-letter-exchange": "retry", "message-ttl": 9}) | other("app"; 1)
 e59,n72 queue("work.wait2"; {}) | delay.pattern = "wait" | other("^work.wait$"; 1)
+n72,w59 queue("work.delay"; to(""; "work")) | add(".*"; -2; {"message-ttl": 9}) | other(".*"; -1)
 e38,n57 route.definition."delivery-limit" = 5
 # A misspelt argument is an error where the route or the delay needs it.
 - as_arguments

@@ -21,7 +21,10 @@ static bool is_alike(const struct lq_finding *a, const struct lq_finding *b)
            a->removes == b->removes && (!a->removes || a->role == b->role);
 }
 
-/* A delivery limit does not, if it is no lower than the broker's default. */
+/*
+ * Whether a policy deletes messages in ordinary use. A delivery limit does so
+ * only below the broker's default.
+ */
 static bool deletes_in_ordinary_use(const struct lq_lint_run *run,
                                     const struct lq_finding *finding)
 {

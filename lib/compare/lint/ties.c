@@ -233,15 +233,13 @@ static void add_condition(const struct tie_search *search, uint64_t orders,
                   finding->advice);
 }
 
-/* Gives `out` each finding once, from the first order in which it is worst. */
-static void merge(const struct tie_search *search, struct lq_lint_report *out)
+/* Finds the worst severity of each finding, as a map for merged_of(). */
+static struct lq_map find_worst(const struct tie_search *search)
 {
     const struct lq_lint_report *const reports = search->reports.items;
-    const size_t count = search->reports.count;
-    const uint64_t every = UINT64_MAX >> (ORDERS_MAX - count);
     struct lq_map all = {.arena = search->arena};
 
-    for (size_t order = 0; order < count; ++order) {
+    for (size_t order = 0; order < search->reports.count; ++order) {
         for (size_t i = 0; i < reports[order].findings.count; ++i) {
             const struct lq_lint_finding *const at =
                 lq_lint_at(&reports[order], i);
@@ -255,6 +253,17 @@ static void merge(const struct tie_search *search, struct lq_lint_report *out)
             }
         }
     }
+    return all;
+}
+
+/* Gives `out` each finding once, from the first order in which it is worst. */
+static void merge(const struct tie_search *search, struct lq_lint_report *out)
+{
+    const struct lq_lint_report *const reports = search->reports.items;
+    const size_t count = search->reports.count;
+    const uint64_t every = UINT64_MAX >> (ORDERS_MAX - count);
+    struct lq_map all = find_worst(search);
+
     lq_array_init(&out->findings, sizeof(struct lq_lint_finding));
     for (size_t order = 0; order < count; ++order) {
         for (size_t i = 0; i < reports[order].findings.count; ++i) {

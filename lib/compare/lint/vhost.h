@@ -39,7 +39,8 @@ struct lq_vhost_lint {
     struct lq_map exchanges; /* struct lq_exchange of `input`, on first use */
     /* Dead-letter and alternate exchanges that have a finding, as a set. */
     struct lq_map faulty_exchanges;
-    struct lq_map routing_policies; /* for lq_vhost_severity_without() */
+    /* The policies in force for queues that dead-letter; made on first use. */
+    struct lq_map routing_policies;
     size_t compared_names;          /* with patterns of keys, so far */
 };
 
@@ -96,13 +97,12 @@ const struct lq_exchange *lq_vhost_planned_exchange(struct lq_vhost_lint *lint,
 
 /*
  * The severity for a queue that lacks the route or delay of a policy which
- * matches it. `winner` is in force in that policy's place, or NULL. It is an
- * error unless the queue may be an intended exception to the policy.
+ * matches it. It is an error unless the queue may be an intended exception.
  */
 enum lilyq_severity
 lq_vhost_severity_without(struct lq_vhost_lint *lint,
-                          const struct lq_live_policy *policy,
-                          const struct lq_live_policy *winner);
+                          const struct lq_queue_node *node,
+                          const struct lq_live_policy *policy);
 
 /* "x-expires = 5", or "expires = 5 in policy 'p'"; "" if it is not set. */
 const char *lq_vhost_setting(const struct lq_vhost_lint *lint,

@@ -70,13 +70,17 @@ static bool is_general(const struct lq_policies *policies,
     return !item || lq_regex_match(item->pattern, ANY_NAME) != LQ_MATCH_NO;
 }
 
-/* Whether `winner`, which may be NULL, is for only some queues of a policy. */
-static bool is_narrower(const struct lq_queue_graph *graph,
-                        const struct lq_live_policy *winner,
-                        const struct lq_live_policy *policy)
+/*
+ * Whether a policy is written for more queues than `winner`, which may be NULL.
+ * A general policy is, unless another general policy wins.
+ */
+static bool is_wider(const struct lq_queue_graph *graph,
+                     const struct lq_live_policy *policy,
+                     const struct lq_live_policy *winner)
 {
     if (is_general(&graph->policies, policy)) {
-        return !winner || !is_general(&graph->policies, winner) ||
+        return !winner || winner == policy ||
+               !is_general(&graph->policies, winner) ||
                (winner->scope != policy->scope &&
                 winner->scope != LQ_LIVE_ALL &&
                 winner->scope != LQ_LIVE_QUEUES);
@@ -94,30 +98,39 @@ static bool is_narrower(const struct lq_queue_graph *graph,
 
 enum lilyq_severity
 lq_vhost_severity_without(struct lq_vhost_lint *lint,
-                          const struct lq_live_policy *policy,
-                          const struct lq_live_policy *winner)
+                          const struct lq_queue_node *node,
+                          const struct lq_live_policy *policy)
 {
     const struct lq_queue_graph *const graph = lint->graph;
     struct lq_map *const routing = &lint->routing_policies;
+    const struct lq_live_policy *const in_force =
+        node->facts.in_force.policy.policy;
 
+    if (is_wider(graph, policy, in_force)) {
+        return LILYQ_SEVERITY_WARNING;
+    }
+    /* a waiting queue needs its policy, whichever other queues have it */
+    if (in_force != policy && node->in && node->purpose != LQ_PURPOSE_WORK) {
+        return LILYQ_SEVERITY_ERROR;
+    }
+    /* only a general TTL is lacking, and publishers may set their own */
+    if (node->exchange && is_general(&graph->policies, policy)) {
+        return LILYQ_SEVERITY_WARNING;
+    }
     if (!routing->arena) {
         lq_map_init(routing, graph->arena);
         for (size_t i = 0; i < graph->count; ++i) {
-            const struct lq_queue_node *const node = &graph->nodes[i];
+            const struct lq_queue_node *const other = &graph->nodes[i];
             const struct lq_live_policy *const own =
-                node->facts.in_force.policy.policy;
+                other->facts.in_force.policy.policy;
 
-            if (own && node->exchange && node->purpose != LQ_PURPOSE_DLQ) {
+            if (own && other->exchange && other->purpose != LQ_PURPOSE_DLQ) {
                 lq_map_keep(routing, own->name, own);
             }
         }
     }
-    /* the policy serves other queues, or may serve queues of applications */
-    if (lq_map_get(routing, policy->name) ||
-        is_narrower(graph, winner, policy)) {
-        return LILYQ_SEVERITY_WARNING;
-    }
-    return LILYQ_SEVERITY_ERROR;
+    return lq_map_get(routing, policy->name) ? LILYQ_SEVERITY_WARNING
+                                             : LILYQ_SEVERITY_ERROR;
 }
 
 /*
@@ -203,7 +216,7 @@ static void check_queue(struct lq_vhost_lint *lint, struct checked_policy *use,
         use->is_accounted_for = true;
         lq_vhost_report_as(
             lint, node, LQ_LINT_POLICY_NOT_APPLIED,
-            lacked ? lq_vhost_severity_without(lint, use->policy, NULL)
+            lacked ? lq_vhost_severity_without(lint, node, use->policy)
                    : LILYQ_SEVERITY_WARNING,
             "%spolicy '%s' matches, but is not applied, as %s "
             "queues do not support %s",
@@ -217,16 +230,9 @@ static void check_queue(struct lq_vhost_lint *lint, struct checked_policy *use,
         node->queue->exclusive != LQ_LIVE_YES &&
         node->queue->auto_delete != LQ_LIVE_YES) {
         use->is_accounted_for = true;
-        /* a waiting queue needs its policy, whichever other queues have it */
-        const bool ends_retries =
-            node->in && node->purpose != LQ_PURPOSE_WORK &&
-            !is_narrower(lint->graph, winner->policy, use->policy);
-
         lq_vhost_report_as(
             lint, node, LQ_LINT_POLICY_OUTRANKED,
-            ends_retries
-                ? LILYQ_SEVERITY_ERROR
-                : lq_vhost_severity_without(lint, use->policy, winner->policy),
+            lq_vhost_severity_without(lint, node, use->policy),
             "the queue has no %s: policy '%s' sets one, but only '%s', of %s "
             "priority, applies",
             lacked, use->policy->name, winner->policy->name,

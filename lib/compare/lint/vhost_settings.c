@@ -359,7 +359,7 @@ static void check_lone_key(struct lq_vhost_lint *lint,
     const struct lq_live_policy *const policy =
         lq_setting_of(&node->facts, argument).policy;
     const enum lilyq_severity severity =
-        policy ? lq_vhost_severity_without(lint, policy, NULL)
+        policy ? lq_vhost_severity_without(lint, node, policy)
                : LILYQ_SEVERITY_WARNING;
 
     /* without its exchange, a waiting queue looks like a dead-letter queue */
