@@ -9,7 +9,7 @@ asked() {
     sed -n 's/^GET \(.*\) HTTP.*/\1/p' requests
 }
 
-queues='queues/%2F?disable_stats=true&columns=name,vhost,type,durable,auto_delete,exclusive,arguments,policy'
+queues='queues/%2F?disable_stats=true&columns=name,vhost,type,durable,auto_delete,exclusive,arguments,policy,operator_policy'
 exchanges='exchanges/%2F?disable_stats=true&columns=name,vhost,type,durable,auto_delete,internal,arguments,policy'
 
 peer good
