@@ -23,18 +23,6 @@ struct overwrite_search {
     struct lq_map reasons;    /* the result */
 };
 
-/* A policy for "all" often has keys only for queues, or only for exchanges. */
-static bool has_effect(const struct lq_live_policy *policy,
-                       enum lq_target target)
-{
-    for (size_t i = 0; i < policy->definition.count; ++i) {
-        if (lq_policy_key_is_for(policy->definition.items[i].key, target)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The text of a key of a policy's definition, or NULL. */
 static const char *text_of(const struct lq_live_policy *policy, const char *key)
 {
@@ -155,7 +143,7 @@ static void check_object(struct overwrite_search *search, enum lq_target target,
         /* a further policy of the plan may outrank `old`, or stand in for it */
         if (!old || !lq_map_get(&search->listed, old->name) ||
             lq_map_get(&search->reasons, old->name) ||
-            !has_effect(old, target) ||
+            !lq_policy_has_key_for(old, target) ||
             keeps(search, &search->overwritten, target, name, old) ||
             keeps(search, &search->after, target, name, old)) {
             continue;

@@ -140,8 +140,7 @@ static struct lq_array shuffle(struct lq_array policies, struct lq_arena *arena)
     return order;
 }
 
-/* Notes the winners of an order. False: an earlier order has the same winners.
- */
+/* Notes the winners of an order. False: an earlier order has the same. */
 static bool note_winners(struct tie_search *search, uint64_t order)
 {
     uint64_t alike = order - 1;
@@ -188,8 +187,7 @@ static struct merged_finding *merged_of(struct lq_map *all,
     return added ? lq_map_keep(all, key, added) : NULL;
 }
 
-/* The policy that wins a tie in some of these orders, and in no others; or
- * NULL. */
+/* A policy that wins a tie only in orders of this set, or NULL. */
 static const struct tied_policy *find_cause(const struct candidate *tie,
                                             uint64_t orders)
 {

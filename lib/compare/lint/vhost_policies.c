@@ -37,13 +37,9 @@ static bool note_match(const struct lq_live *live, struct checked_policy *use,
                        const struct lq_winner *winner)
 {
     const struct lq_live_arguments *const keys = &use->policy->definition;
-    bool has_effect = false;
 
     /* a queue and its exchange often have the same name */
-    for (size_t i = 0; i < keys->count && !has_effect; ++i) {
-        has_effect = lq_policy_key_is_for(keys->items[i].key, target);
-    }
-    if (!has_effect) {
+    if (!lq_policy_has_key_for(use->policy, target)) {
         return false;
     }
     if (lq_policy_applies(live, use->policy, target) == LQ_MATCH_NO) {

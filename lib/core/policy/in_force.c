@@ -217,6 +217,17 @@ bool lq_policy_key_is_for(const char *key, enum lq_target target)
                (target == LQ_TARGET_EXCHANGE);
 }
 
+bool lq_policy_has_key_for(const struct lq_live_policy *policy,
+                           enum lq_target target)
+{
+    for (size_t i = 0; i < policy->definition.count; ++i) {
+        if (lq_policy_key_is_for(policy->definition.items[i].key, target)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *lq_unsupported_keys(const struct lq_live_policy *policy,
                                 enum lq_target target, struct lq_version broker,
                                 struct lq_arena *arena)

@@ -98,6 +98,10 @@ bool lq_policy_federates(const struct lq_live_policy *policy);
 /* Whether a policy key is for exchanges, or for queues, as `target` is. */
 bool lq_policy_key_is_for(const char *key, enum lq_target target);
 
+/* Whether a policy has such a key. A policy for "all" often has none. */
+bool lq_policy_has_key_for(const struct lq_live_policy *policy,
+                           enum lq_target target);
+
 /*
  * The keys for which a type of queue ignores the whole of a policy, such as
  * "ha-mode, queue-mode"; "" if there are none.
