@@ -226,15 +226,20 @@ static void follow(struct needed_route_search *search, struct route_hop hop)
         facts = lq_facts_of_live(queue, &search->policies);
     } else if (exchange) {
         facts.arguments = &exchange->arguments;
-        facts.in_force =
-            lq_policies_find(&search->policies, facts.target, hop.name);
         for (const struct outgoing_binding *at =
                  lq_map_get(&search->bindings, hop.name);
              at; at = at->next) {
             reach(search, at->binding->destination, at->binding->to_exchange);
         }
+    } else {
+        return;
     }
-    reach_next(search, &facts);
+    struct lq_winners winners =
+        lq_winners_of(&search->policies, facts.target, hop.name, search->arena);
+
+    while (lq_winners_next(&winners, &facts.in_force)) {
+        reach_next(search, &facts);
+    }
 }
 
 /* An exchange that changes its alternate may have new bindings instead. */

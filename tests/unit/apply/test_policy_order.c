@@ -82,6 +82,27 @@ static void lets_a_policy_in_use_wait_for_its_route(void **state)
     assert_null(lq_map_get(&it.order.routes.queues, "new"));
 }
 
+static void waits_for_the_route_of_each_tied_policy(void **state)
+{
+    static const struct lq_exchange dlx = {.name = "dlx"};
+    static const struct lq_binding binding = {
+        .source = "dlx", .destination = "d", .routing_key = ""};
+    static const struct lq_topology plan = {.exchanges = &dlx,
+                                            .exchange_count = 1,
+                                            .bindings = &binding,
+                                            .binding_count = 1};
+    struct fixture *const fixture = *state;
+    struct order_fixture it;
+
+    begin(&it, &fixture->arena);
+    add_policy(&it.live, "one ^d$", 0, "dead-letter-exchange=left");
+    add_policy(&it.live, "two ^d$", 0, "dead-letter-exchange=right");
+    want(&it, "^ab", 1);
+    find_order(&it, &plan);
+    assert_non_null(lq_map_get(&it.order.routes.exchanges, "left"));
+    assert_non_null(lq_map_get(&it.order.routes.exchanges, "right"));
+}
+
 static unsigned draw(uint32_t *seed, unsigned count)
 {
     *seed = *seed * 1664525U + 1013904223U;
@@ -137,6 +158,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(lets_a_policy_in_use_wait_for_its_route),
+        TEST(waits_for_the_route_of_each_tied_policy),
         TEST(gives_no_queue_a_third_policy),
     };
 
