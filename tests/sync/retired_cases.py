@@ -129,6 +129,18 @@ def keeps_the_former_settings(test, kind, edit):
     assert take(test, "audit") == [1, 2]
 
 
+def protects_against_each_winner_of_a_tie(test, harmful, key, waiting):
+    """The run that removes 'audit' gives it two policies, of which either may win."""
+    tied = [policy(name, "^audit$", **{key: 600000} if name == harmful else {"queue_version": 2})
+            for name in ("one", "two")]
+    deploy(test, BOTH)
+    test.fill(range(waiting), key="audit")
+    result = lilyq(test, {**JOBS, "policies": tied}, "sync", "-n", "-ojson", status=3)
+    assert "lilyq.retired" in result.stdout, result
+    deploy(test, {**JOBS, "policies": tied})
+    assert [key.replace("_", "-") in keys for keys in protection(test)] == [False] * waiting
+
+
 def sets_no_policy_in_a_run_that_a_lock_refuses(test):
     tidy = policy("tidy", "audit", expires=600000)
     deploy(test, definitions(queue("jobs"), queue("audit"), policies=[tidy]))
@@ -369,6 +381,8 @@ CASES = [
     (lets_the_new_policy_of_a_returning_queue_apply, "migrate", "--publishers-stopped"),
     (refuses_a_shorter_expiry_for_a_returning_queue,),
     (takes_the_route_of_another_key_for_none,),
+    *((protects_against_each_winner_of_a_tie, harmful, *rest) for harmful in ("one", "two")
+      for rest in (("expires", 1), ("message_ttl", 0))),
     (sets_no_policy_without_need,),
     (deletes_the_policy_of_a_queue_that_is_gone,),
     *((says_when_messages_are_lost, cause) for cause in (

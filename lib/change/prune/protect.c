@@ -41,9 +41,9 @@ static enum lq_match routes_dead_letters(const struct lq_queue_graph *graph,
 
 /* The policy that a retired queue needs, or NULL. `then` is without it. */
 static const struct lq_policy *
-policy_for(const struct unwanted_search *search,
-           const struct lq_queue_node *then,
-           const struct lq_migration_policies *added)
+policy_under(const struct unwanted_search *search,
+             const struct lq_queue_node *then,
+             const struct lq_migration_policies *added)
 {
     const struct lq_queue_graph *const graph = &search->before;
     const struct lq_live_policy *const next =
@@ -73,6 +73,28 @@ policy_for(const struct unwanted_search *search,
                ? lq_retirement_policy(added, then->queue->name, &kept->facts,
                                       drops_ttl)
                : NULL;
+}
+
+/* As policy_under(), for any winner of an open tie that makes it necessary. */
+static const struct lq_policy *
+policy_for(const struct unwanted_search *search,
+           const struct lq_queue_node *node,
+           const struct lq_migration_policies *added)
+{
+    if (!node->facts.in_force.policy.rival) {
+        return policy_under(search, node, added);
+    }
+    const struct lq_array tied = lq_policies_possible(
+        &search->before.policies, false, node->queue, search->arena);
+    const struct lq_policy *policy = NULL;
+
+    for (size_t i = 0; i < tied.count && !policy; ++i) {
+        const struct lq_queue_node then = lq_node_under(
+            &search->before, node, false, lq_array_pointer(&tied, i));
+
+        policy = policy_under(search, &then, added);
+    }
+    return policy;
 }
 
 enum lq_status lq_search_protect(struct unwanted_search *search,
@@ -198,13 +220,20 @@ enum lq_status lq_protect_until_deleted(const struct lq_prune_case *about,
         const struct lq_live_queue *const queue =
             lq_live_queue(&live, deletion->name);
         const struct lq_queue_facts now = lq_facts_of_live(queue, &former);
-        const struct lq_queue_facts then = lq_facts_of_live(queue, &next);
+        struct lq_queue_facts then = lq_facts_of_live(queue, &next);
+        struct lq_winners winners =
+            lq_winners_of(&next, then.target, queue->name, arena);
+        bool is_harmed = harms_idle_queue(&now, &then);
         struct lq_step step = {
             .kind = LQ_STEP_SET_POLICY,
             .why = "it protects a removed queue until that is deleted"};
 
-        if (!lq_is_retirement_policy(then.in_force.policy.policy) &&
-            harms_idle_queue(&now, &then) &&
+        while (!is_harmed && then.in_force.policy.rival &&
+               lq_winners_next(&winners, &then.in_force)) {
+            is_harmed = harms_idle_queue(&now, &then);
+        }
+        if (is_harmed &&
+            !lq_is_retirement_policy(then.in_force.policy.policy) &&
             (step.policy = lq_retirement_policy(
                  &added, queue->name, &now,
                  !lq_setting_of(&now, "x-dead-letter-exchange").text))) {
