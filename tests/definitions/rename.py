@@ -224,6 +224,21 @@ def refuses_to_lose_a_policy_with_a_route(test):
     assert "make its pattern match the new name" in said, said
 
 
+def considers_each_winner_of_a_tie(test, route_name, rival_name, rival_pattern):
+    route = policy(route_name, "^(jobs|work)$", dead_letter_exchange="shop",
+                   dead_letter_routing_key="dead")
+    tied = sorted([route, policy(rival_name, rival_pattern, queue_version=2)],
+                  key=lambda item: item["name"])
+    run(test, definitions(queue("jobs"), queue("dead"), policies=tied), "apply")
+    test.fill(range(3))
+    if rival_pattern == "^work$":
+        said = refused(test, renamed(queue("dead"), policies=tied))
+        assert "the new name with the highest priority" in said, said
+        route["priority"] += 1
+    run(test, renamed(queue("dead"), policies=tied), "migrate", "--policies", *RENAME)
+    assert test.take("work") == [0, 1, 2]
+
+
 def moves_a_policy_to_the_new_name(test):
     def route(pattern):
         return [policy("route", pattern, dead_letter_exchange="shop",
@@ -426,6 +441,8 @@ CASES = [
     (keeps_the_old_queue_for_a_publisher_by_name,),
     *((follows_dead_letters_by_name, by_policy) for by_policy in (False, True)),
     (refuses_to_lose_a_policy_with_a_route,),
+    *((considers_each_winner_of_a_tie, *names, pattern)
+      for names in (("one", "two"), ("two", "one")) for pattern in ("^work$", "^(jobs|work)$")),
     (moves_a_policy_to_the_new_name,),
     (replaces_a_new_queue_that_differs_first,),
     (begins_no_rename_in_a_rollback,),

@@ -150,6 +150,30 @@ void lq_renames_find(const struct lq_array *pairs,
     }
 }
 
+/*
+ * Whether the new queue may lack the dead-letter exchange that `route` gives to
+ * the old queue. A tie that both queues have is not the rename's doing.
+ */
+static bool may_lose_route(const struct lq_policies *policies,
+                           const struct lq_live_queue *old,
+                           const struct lq_live_policy *route,
+                           struct lq_queue_facts new, struct lq_arena *arena)
+{
+    const struct lq_policies all = lq_policies_unreported(*policies);
+    const struct lq_array tied = lq_policies_possible(&all, false, old, arena);
+    struct lq_winners winners =
+        lq_winners_of(policies, new.target, new.planned->name, arena);
+
+    while (lq_winners_next(&winners, &new.in_force)) {
+        if (!lq_setting_of(&new, "x-dead-letter-exchange").text &&
+            !(lq_is_possible(&winners.policies, route) &&
+              lq_is_possible(&tied, new.in_force.policy.policy))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void lq_rename_check(const struct lq_migration_input *input,
                      const struct lq_migration *migration,
                      const struct lq_replaced *item, struct lq_diags *diags)
@@ -163,13 +187,16 @@ void lq_rename_check(const struct lq_migration_input *input,
     const struct lq_live_policy *const route =
         lq_setting_of(&old, "x-dead-letter-exchange").policy;
 
-    if (route && !lq_setting_of(&new, "x-dead-letter-exchange").text) {
-        lq_error(
-            diags, queue->place,
-            "policy '%s' gives queue '%s' its dead-letter exchange, but is not "
-            "in force for '%s': "
-            "make its pattern match the new name, or delete it first",
-            route->name, old_name, queue->name);
+    if (route && may_lose_route(&migration->future, lq_old_queue(item), route,
+                                new, diags->arena)) {
+        const bool is_tied = new.in_force.policy.rival;
+
+        lq_error(diags, queue->place,
+                 "policy '%s' gives queue '%s' its dead-letter exchange, but "
+                 "%s in force for '%s': make its pattern match the new name%s, "
+                 "or delete it first",
+                 route->name, old_name, is_tied ? "may not be" : "is not",
+                 queue->name, is_tied ? " with the highest priority" : "");
     }
     if (item->reverted ||
         lq_live_queue(input->live, lq_name_join(diags->arena, queue->name,
