@@ -46,7 +46,7 @@ struct lint_printer {
     const struct lilyq_lint_style *style;
     size_t counts[LQ_LINT_CODE_COUNT]; /* of what is not ignored */
     const char *told[LQ_LINT_CODE_COUNT]; /* the last advice, or NULL */
-    struct lq_map groups; /* struct finding_group by its text */
+    struct lq_map groups; /* struct finding_group by severity and text */
 };
 
 #define NAMED_MAX 5
@@ -67,7 +67,8 @@ static struct finding_group *group_of(struct lint_printer *printer,
     if (!finding->queue || finding->reason) {
         return NULL;
     }
-    key = lq_in_vhost(printer->arena, finding->vhost, finding->text);
+    key = lq_format(printer->arena, "%u %s", (unsigned)finding->severity,
+                    lq_in_vhost(printer->arena, finding->vhost, finding->text));
     group = lq_map_get(&printer->groups, key);
     if (!group && (group = lq_alloc(printer->arena, sizeof(*group)))) {
         (void)lq_map_keep(&printer->groups, key, group);

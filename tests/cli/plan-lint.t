@@ -176,6 +176,9 @@ jq -n '{queues: [{name: "q", exchange_name: "e", routing_key: "k", retention:
     [{(("main", "retry_bucket", "dead_letter") + "_max_" + ("messages", "bytes")): 256}] | add}]}' >tiny.json
 run "$lilyq" plan --fail-on error tiny.json
 like "$status $err" '^3 .*write the size in bytes' 'JSON has no unit to add'
+run "$lilyq" lint "$root/tests/data/plan/overflow/definitions.json"
+like "$out" "warning: LQ022 queue 'b'.*error: LQ022 queue 'b.dlq.v2'" \
+    'a warning does not stand for an error of the same text'
 
 # What a check has assumed is said, and fails nothing.
 for command in plan lint; do
