@@ -274,7 +274,11 @@ reported_by(const struct lq_ready_policies *all, enum lq_target target,
     return policy ? lq_map_get(&all->by_name, policy) : NULL;
 }
 
-/* The same among `count` candidates; NULL also if the report is out of date. */
+/*
+ * The same among `count` candidates. NULL also if the reported policy has not
+ * won against each that matches: a candidate may be only planned, have a higher
+ * priority by now, or apply only to the queue's next type.
+ */
 static const struct lq_live_policy *
 reported_winner(const struct lq_ready_policies *all, enum lq_target target,
                 const char *name, const size_t *candidates, size_t count)
@@ -285,6 +289,11 @@ reported_winner(const struct lq_ready_policies *all, enum lq_target target,
     if (!winner || match(winner, target, name) != LQ_MATCH_YES) {
         return NULL;
     }
+    const char *const type = target == LQ_TARGET_EXCHANGE
+                                 ? NULL
+                                 : lq_live_queue(all->reports, name)->type;
+    const enum lq_target present = type ? lq_target_of_type(type) : target;
+
     for (size_t i = 0; i < count; ++i) {
         const struct lq_ready_policy *const item = &all->items[candidates[i]];
 
@@ -292,6 +301,7 @@ reported_winner(const struct lq_ready_policies *all, enum lq_target target,
             break;
         }
         if ((item->policy->is_planned ||
+             item->applies[present] == LQ_MATCH_NO ||
              item->policy->priority > winner->policy->priority) &&
             match(item, target, name) != LQ_MATCH_NO) {
             return NULL;

@@ -59,7 +59,7 @@ struct lq_policies {
 
 /*
  * The policy that is in force. Of several with the greatest priority, it is the
- * one that the queue or exchange reports, unless one of them is only planned.
+ * one that the queue or exchange reports, if they all match that object now.
  * Otherwise the tie is open: `policy` and `rival` are then any two of
  * lq_policies_first_possible(), and neither is the likelier.
  */

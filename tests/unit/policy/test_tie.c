@@ -145,11 +145,30 @@ static void keeps_a_queue_in_an_own_policy_that_has_lost_a_tie(void **state)
     assert_non_null(lq_policy_of_listed(&policies, &plan, NULL, "a"));
 }
 
+static void opens_a_tie_that_only_the_next_queue_type_has(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_live live = empty_vhost(&fixture->arena);
+    struct lq_policies policies;
+
+    add_policy(&live, "one .", 0, "max-length=9");
+    add_policy(&live, "two a", 0, "delivery-limit=1");
+    add_policy(&live, "three b", 0, "max-length=8");
+    put_queue(&live, "a", "classic", "")->policy = "one";
+    put_queue(&live, "b", "classic", "")->policy = "one";
+    assert_int_equal(lq_policies_init(&policies, &live, live.arena), LQ_OK);
+    assert_non_null(
+        lq_policies_find(&policies, LQ_TARGET_QUORUM, "a").policy.rival);
+    assert_null(
+        lq_policies_find(&policies, LQ_TARGET_QUORUM, "b").policy.rival);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(finds_the_ties_that_take_a_setting_away),
         TEST(takes_an_exchange_for_federated_while_its_tie_is_open),
+        TEST(opens_a_tie_that_only_the_next_queue_type_has),
         TEST(keeps_a_queue_in_an_own_policy_that_has_lost_a_tie),
     };
 
