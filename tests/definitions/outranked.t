@@ -165,6 +165,16 @@ exits 3 'a tie that leaves room refuses nothing'
 api PUT "policies/$vhost/$loser" '{"pattern": "^a$", "definition": {"max-length": 2, "overflow": "reject-publish"}}'
 on_broker sync --dry-run d.json
 exits 3 'nor does a loser that would only refuse messages'
+api PUT "policies/$vhost/$loser" '{"pattern": "^a$", "definition": {"max-length": 2}}'
+jq '.queues[0].renamed_from = "old"' before.json >d.json
+for name in a.lilyq-migrate old; do
+    pika "channel.queue_declare('$name', durable=True)
+channel.queue_bind('$name', 'in', '')
+for _ in range(5): channel.basic_publish('', '$name', 'body')"
+    on_broker sync --yes d.json
+    has "$err" '5 messages moved' "a queue that stays keeps its winner, and takes the messages of '$name'"
+done
+ok 'all of them' pika 'assert channel.queue_declare("a", passive=True).method.message_count == 15'
 
 deploy "$first"
 api PUT "queues/$vhost/app" '{"durable": true}'

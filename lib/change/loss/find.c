@@ -86,7 +86,15 @@ static void check_ties(struct loss_search *search,
     const struct lq_array olds = lq_policies_possible(
         &search->before->policies, of_operator, was->queue, search->arena);
     const struct lq_array tied = list_tied(search->before, of_operator, was);
-    const struct lq_array nexts = list_tied(search->after, of_operator, will);
+    /* the target of a rename may exist, and then keeps its winner */
+    const bool keeps_winner =
+        !lq_str_equal(was->queue->name, will->queue->name) &&
+        lq_graph_node(search->before, will->queue->name);
+    const struct lq_array nexts =
+        keeps_winner
+            ? lq_policies_possible(&search->after->policies, of_operator,
+                                   will->queue, search->arena)
+            : list_tied(search->after, of_operator, will);
 
     for (size_t i = 0; nexts.count > 0 && i < olds.count * nexts.count; ++i) {
         const struct lq_live_policy *const old =

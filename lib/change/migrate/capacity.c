@@ -636,11 +636,26 @@ static void check_outage(const struct lq_flows *flows,
 }
 
 /*
+ * Whether moved messages must not expire even with a dead-letter exchange.
+ * Delayed messages should expire, and the group's own DLQ is counted.
+ */
+static bool must_not_expire(const struct lq_flows *flows,
+                            const struct demand *demand)
+{
+    const struct lq_queue *const queue = demand->target->planned;
+
+    return lq_old_queue(demand->target->item) &&
+           lq_str_equal(queue->name, queue->locked) &&
+           lq_graph_node(&flows->graph, demand->name)->purpose !=
+               LQ_PURPOSE_WAITING;
+}
+
+/*
  * A moved message gets the TTL of a new arrival. Under a TTL that it had as an
  * argument it only lives longer; a policy may be younger than the message.
  */
 static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
-                      bool expires_into_group, struct lq_diags *diags)
+                      struct lq_diags *diags)
 {
     const struct lq_queue *const queue = demand->target->planned;
     const struct lq_queue_facts facts =
@@ -652,11 +667,8 @@ static void check_ttl(const struct lq_flows *flows, const struct demand *demand,
     if (count == 0 || ttl == LQ_UNLIMITED) {
         return;
     }
-    /* a millisecond for each message to move; delayed messages should expire */
-    if (lq_old_queue(demand->target->item) && !expires_into_group &&
-        lq_graph_node(&flows->graph, demand->name)->purpose !=
-            LQ_PURPOSE_WAITING &&
-        ttl <= flows->run_millis + count &&
+    /* a millisecond for each message to move */
+    if (must_not_expire(flows, demand) && ttl <= flows->run_millis + count &&
         (ttl < demand->before.ttl_millis ||
          lq_setting_of(&facts, "x-message-ttl").policy)) {
         lq_error(diags, queue->place,
@@ -743,20 +755,29 @@ static const char *deleting_limit(const struct lq_flows *flows,
                                   const struct lq_queue_facts *facts)
 {
     const struct lq_queue_limits limits = lq_limits_of(facts);
+    const struct lq_queue_limits *const checked = &demand->after;
     const uint64_t run_millis = flows->run_millis + demand->backlog.messages;
 
-    if (limits.drops_head && limits.messages < demand->backlog.messages) {
+    if (limits.drops_head &&
+        (!checked->drops_head || limits.messages < checked->messages) &&
+        limits.messages < demand->backlog.messages + demand->inflow.messages) {
         return "x-max-length";
     }
-    if (limits.drops_head && limits.bytes < demand->backlog.bytes) {
+    if (limits.drops_head &&
+        (!checked->drops_head || limits.bytes < checked->bytes) &&
+        limits.bytes < demand->backlog.bytes + demand->inflow.bytes) {
         return "x-max-length-bytes";
+    }
+    if (demand->backlog.messages == 0) {
+        return NULL;
     }
     if (limits.expires_millis <= run_millis) {
         return "x-expires";
     }
     if (limits.ttl_millis <= run_millis &&
-        limits.ttl_millis < demand->after.ttl_millis &&
-        !lq_setting_of(facts, "x-dead-letter-exchange").text) {
+        limits.ttl_millis < checked->ttl_millis &&
+        (must_not_expire(flows, demand) ||
+         !lq_setting_of(facts, "x-dead-letter-exchange").text)) {
         return "x-message-ttl";
     }
     return NULL;
@@ -767,8 +788,15 @@ static void check_ties(const struct lq_flows *flows,
                        const struct demand *demand, struct lq_diags *diags)
 {
     const struct lq_queue *const queue = demand->target->planned;
+    const struct lq_replaced *const item = demand->target->item;
+
+    if (!item || queue->role == LQ_ROLE_RETRY) {
+        return;
+    }
     const struct lq_policies all =
-        lq_policies_unreported(flows->migration->future);
+        item->why && !item->renames
+            ? lq_policies_unreported(flows->migration->future)
+            : flows->migration->future;
     struct lq_queue_facts facts = lq_facts_of_planned(queue, &all);
     struct lq_winners winners =
         lq_winners_of(&all, facts.target, queue->name, flows->arena);
@@ -799,8 +827,6 @@ static void check_target(const struct lq_flows *flows,
 {
     const struct lq_replaced *const item = target->item;
     const char *const name = target->planned->name;
-    /* what expires then stays in the queue's group, where it is counted */
-    const bool has_dlq = !lq_str_equal(name, target->planned->locked);
 
     if (!item && lq_live_queue(flows->input->live, name)->consumers > 0) {
         return;
@@ -808,7 +834,7 @@ static void check_target(const struct lq_flows *flows,
     const size_t errors = diags->error_count;
     struct demand demand = check_room(flows, target, diags);
     if (item) {
-        check_ttl(flows, &demand, has_dlq, diags);
+        check_ttl(flows, &demand, diags);
     }
     if (item && lq_old_queue(item)) {
         check_outage(flows, &demand, diags);
@@ -819,8 +845,7 @@ static void check_target(const struct lq_flows *flows,
     } else if (demand.is_renamed) {
         check_consumed(&demand, diags);
     }
-    if (item && demand.backlog.messages > 0 && diags->error_count == errors &&
-        target->planned->role != LQ_ROLE_RETRY) {
+    if (diags->error_count == errors) {
         check_ties(flows, &demand, diags);
     }
 }
@@ -931,7 +956,11 @@ enum lq_status lq_capacity_measured(struct lq_flows *flows, const char *queue,
     }
     lq_backlog_update(own, moved);
     mark_growth(flows, queue);
-    (void)check_room(flows, target, session->diags);
+    const struct demand demand = check_room(flows, target, session->diags);
+
+    if (session->diags->error_count == errors) {
+        check_ties(flows, &demand, session->diags);
+    }
     check_moved_keys(flows, own, session->diags);
     return session->diags->error_count > errors ? LQ_REFUSED : LQ_OK;
 }

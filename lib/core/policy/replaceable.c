@@ -569,9 +569,33 @@ static struct replacement replacement_of(struct lq_replace_query *query,
     return it;
 }
 
-static bool expires_soon(const struct replacement *it)
+/*
+ * Gives the new queue a tied policy under which it expires soon, if there is
+ * any. Only a queue that stays, as the target of a rename, keeps its winner.
+ */
+static void assume_expiry(struct replacement *it)
 {
-    return lq_limits_of(&it->after).expires_millis <= RISKY_EXPIRES_MILLIS;
+    const char *const name = it->planned->name;
+    const struct lq_policies all =
+        lq_str_equal(name, it->live->name)
+            ? lq_policies_unreported(*it->query->after)
+            : *it->query->after;
+    struct lq_queue_facts facts = lq_facts_of_planned(it->planned, &all);
+
+    if (!lq_has_open_tie(&facts.in_force)) {
+        return;
+    }
+    struct lq_winners winners =
+        lq_winners_of(&all, facts.target, name, it->arena);
+
+    while (lq_winners_next(&winners, &facts.in_force)) {
+        const uint64_t expires = lq_limits_of(&facts).expires_millis;
+
+        if (expires <= RISKY_EXPIRES_MILLIS &&
+            expires < lq_limits_of(&it->after).expires_millis) {
+            it->after = facts;
+        }
+    }
 }
 
 static bool loses_in_temporary(const struct replacement *it)
@@ -586,18 +610,18 @@ static bool harms_temporary(const struct replacement *it)
            temporary_drops_head(it);
 }
 
-/* Gives `facts`, a member of `it`, harmful winners of its open ties, if any. */
-static void assume_worst(struct replacement *it, struct lq_queue_facts *facts,
-                         const char *name,
+/* Gives the temporary queue harmful winners of its open ties, if any. */
+static void assume_worst(struct replacement *it,
                          bool (*harms)(const struct replacement *))
 {
+    struct lq_queue_facts *const facts = &it->temporary;
     const struct lq_in_force found = facts->in_force;
 
     if (!lq_has_open_tie(&found)) {
         return;
     }
-    struct lq_winners winners =
-        lq_winners_of(it->query->after, facts->target, name, it->arena);
+    struct lq_winners winners = lq_winners_of(it->query->after, facts->target,
+                                              it->temporary_name, it->arena);
 
     while (lq_winners_next(&winners, &facts->in_force)) {
         /* the caller may have taken one kind of policy out of force */
@@ -621,7 +645,7 @@ bool lq_temporary_needs_policy(struct lq_replace_query *query,
 
     it.temporary.in_force.operator_policy = (struct lq_winner){.policy = NULL};
     it.before = it.after; /* what arrives may need the room of the new queue */
-    assume_worst(&it, &it.temporary, it.temporary_name, harms_temporary);
+    assume_worst(&it, harms_temporary);
     return harms_temporary(&it);
 }
 
@@ -661,9 +685,9 @@ struct lq_array lq_rename_obstacles(struct lq_replace_query *query,
     if (!query->lacks_tag && lq_temporary_needs_policy(query, planned)) {
         it.temporary.in_force.policy = (struct lq_winner){.policy = NULL};
     }
-    assume_worst(&it, &it.temporary, it.temporary_name, loses_in_temporary);
+    assume_worst(&it, loses_in_temporary);
     if (it.live->messages > 0 || !it.live->counted) {
-        assume_worst(&it, &it.after, planned->name, expires_soon);
+        assume_expiry(&it);
     }
     if (planned->auto_delete && (it.live->messages > 0 || !it.live->counted)) {
         add_obstacle(

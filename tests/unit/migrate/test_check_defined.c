@@ -32,6 +32,7 @@ struct scene {
     struct lq_live live;
     struct lq_migration migration;
     uint64_t recent; /* messages in "jobs.wait" that only a recount finds */
+    struct lq_inspection moved; /* what the first move of "jobs" finds */
     uint64_t property_bytes; /* of each queue; 0: its messages were not read */
 };
 
@@ -100,6 +101,16 @@ static const char *check(struct scene *scene)
     }
     lq_migration_check(&input, &scene->migration, &diags);
     lq_capacity_check(&flows, &diags);
+    if (scene->moved.messages > 0) {
+        const struct lq_vhost_change change =
+            lq_vhost_change_of(&scene->live, &scene->plan, arena);
+
+        lq_flows_describe(&flows, &change, NULL);
+        assert_int_equal(
+            lq_capacity_measured(&flows, "jobs", &scene->moved,
+                                 &(struct lq_session){.diags = &diags}),
+            LQ_REFUSED);
+    }
     for (size_t i = 0; i < diags.items.count; ++i) {
         lines = lq_format(arena, "%s%s\n", lines,
                           lq_diag_line(arena, lq_diags_at(&diags, i)));
@@ -238,9 +249,43 @@ static void refuses_a_file_with_a_temporary_queue(void **state)
     assert_non_null(strstr(check(&scene), "is named as a temporary queue"));
 }
 
+/* "jobs" is replaced, and has won its tie against a policy with these keys. */
+static void open_tie(struct scene *scene, struct fixture *fixture,
+                     const char *keys)
+{
+    open_scene(scene, fixture, "",
+               "x-dead-letter-exchange=amq.direct "
+               "x-dead-letter-routing-key=a x-message-ttl=5000");
+    add_policy(&scene->live, "winner ^jobs$", 0, "max-length=900");
+    add_policy(&scene->live, "loser ^jobs$", 0, keys);
+    lq_live_queue(&scene->live, "jobs")->policy = "winner";
+    define_queue(scene, JOBS, "x-max-priority=2");
+}
+
+static void checks_the_new_queue_under_the_loser_of_a_tie(void **state)
+{
+    struct scene scene;
+
+    open_tie(&scene, *state,
+             "dead-letter-exchange=amq.fanout message-ttl=3000");
+    assert_non_null(strstr(check(&scene), "message-ttl deletes"));
+
+    open_tie(&scene, *state, "max-length=12");
+    assert_null(strstr(check(&scene), "'loser'"));
+    lq_live_queue(&scene.live, "jobs.wait")->messages = 3;
+    define_queue(&scene, WAIT, DELAY " x-max-length=99");
+    assert_non_null(strstr(check(&scene), "max-length deletes"));
+
+    open_tie(&scene, *state, "max-length-bytes=2000");
+    assert_null(strstr(check(&scene), "'loser'"));
+    scene.moved = (struct lq_inspection){.messages = 10, .body_bytes = 3000};
+    assert_non_null(strstr(check(&scene), "max-length-bytes deletes"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(checks_the_new_queue_under_the_loser_of_a_tie),
         TEST(refuses_a_backlog_only_if_the_new_queue_drops_it),
         TEST(refuses_messages_that_may_outgrow_a_byte_limit),
         TEST(refuses_a_ttl_that_ends_during_the_run),

@@ -319,6 +319,9 @@ static void considers_each_policy_of_an_open_tie(void **state)
     assert_int_equal(obstacles(&scene).count, 0);
     scene.queue->messages = 1;
     assert_true(only(&scene, LQ_OBSTACLE_EXPIRES)->refuses);
+    scene.queue->type = "quorum";
+    scene.queue->policy = "a";
+    assert_true(only(&scene, LQ_OBSTACLE_EXPIRES)->refuses);
 }
 
 int main(void)
