@@ -211,4 +211,8 @@ is "$("$lilyq" lint -q -o sarif slip.json | jq -r '.runs[0].results[].level')" e
     'SARIF has the severity of the finding, not of its rule'
 like "$("$lilyq" lint -q -o github slip.json)" '^::error' 'and so has an annotation'
 
+jq "$words"' del(delay.definition."dead-letter-routing-key")' right.json >slip.json
+has "$("$lilyq" lint -q slip.json)" 'set dead-letter-routing-key to the name of a queue' \
+    'no binding is advised for the default exchange'
+
 done_testing

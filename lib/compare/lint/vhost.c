@@ -174,6 +174,12 @@ static void add_finding(struct lq_vhost_lint *lint,
                                       .logical = lq_vhost_entry(lint, node),
                                       .text = text};
 
+    /* nothing can be bound to the default exchange */
+    if (code == LQ_LINT_UNROUTABLE &&
+        lq_str_equal_or_null(node->exchange, "")) {
+        finding.advice = "set dead-letter-routing-key to the name of a queue, "
+                         "and declare that queue";
+    }
     if (finding.logical && !lq_lint_rule(code)->not_in_entries) {
         finding.member = node->queue->name;
         lq_array_add(&lint->shared, &finding, lint->graph->arena);
