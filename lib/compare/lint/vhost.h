@@ -41,7 +41,7 @@ struct lq_vhost_lint {
     struct lq_map faulty_exchanges;
     /* The policies in force for queues that dead-letter; made on first use. */
     struct lq_map routing_policies;
-    size_t compared_names;          /* with patterns of keys, so far */
+    size_t compared_names; /* with patterns of keys, so far */
 };
 
 /* Runs all checks, in the arena of the graph. LQ_OK or LQ_NOMEM. */
