@@ -136,6 +136,25 @@ void lq_backlog_update(struct lq_backlog *backlog,
                                                           backlog->held;
 }
 
+/* The lowest limit in bytes at which a queue may drop, whoever wins a tie. */
+static uint64_t lowest_dropping_bytes(const struct lq_flows *flows,
+                                      const struct lq_queue *queue)
+{
+    const struct lq_policies *const policies = &flows->migration->future;
+    struct lq_queue_facts facts = lq_facts_of_planned(queue, policies);
+    struct lq_winners winners =
+        lq_winners_of(policies, facts.target, queue->name, flows->arena);
+    uint64_t bytes = LQ_UNLIMITED;
+
+    do {
+        const struct lq_queue_limits limits = lq_limits_of(&facts);
+
+        bytes = limits.drops_head ? lq_min(bytes, limits.bytes) : bytes;
+    } while (lq_has_open_tie(&facts.in_force) &&
+             lq_winners_next(&winners, &facts.in_force));
+    return bytes;
+}
+
 static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
 {
     if (item->live[LQ_TEMPORARY]) {
@@ -157,12 +176,16 @@ static void add_replaced(struct lq_flows *flows, struct lq_replaced *item)
             backlog->grows = may_grow(flows, queue->name);
             backlog->new_max_bytes = dropping_limit(&item->limits[i]);
             backlog->old_max_bytes = dropping_limit(&item->former);
-        } else if (backlog && backlog->is_moved && item->renames &&
-                   item->limits[LQ_ORIGINAL].drops_head) {
+        } else if (backlog && backlog->is_moved && item->renames) {
+            backlog->new_max_bytes =
+                lowest_dropping_bytes(flows, item->planned[LQ_ORIGINAL]);
+            if (!item->limits[LQ_ORIGINAL].drops_head &&
+                backlog->new_max_bytes == LQ_UNLIMITED) {
+                continue;
+            }
             /* no temporary queue measures the backlog, and none comes back */
             backlog->grows = item->limits[LQ_ORIGINAL].counts_headers &&
                              may_grow(flows, queue->name);
-            backlog->new_max_bytes = item->limits[LQ_ORIGINAL].bytes;
             backlog->old_max_bytes = 0;
         }
     }

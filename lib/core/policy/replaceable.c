@@ -591,7 +591,7 @@ static void assume_expiry(struct replacement *it)
     while (lq_winners_next(&winners, &facts.in_force)) {
         const uint64_t expires = lq_limits_of(&facts).expires_millis;
 
-        if (expires <= RISKY_EXPIRES_MILLIS &&
+        if (expires < LQ_HARMLESS_MILLIS &&
             expires < lq_limits_of(&it->after).expires_millis) {
             it->after = facts;
         }

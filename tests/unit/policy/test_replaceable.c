@@ -314,7 +314,7 @@ static void considers_each_policy_of_an_open_tie(void **state)
 
     open_scene(&scene, *state, "");
     add_policy(&scene.live, "a ^q$", 0, "delivery-limit=9");
-    add_policy(&scene.live, "b ^q$", 0, "delivery-limit=9 expires=60000");
+    add_policy(&scene.live, "b ^q$", 0, "delivery-limit=9 expires=1800000");
     scene.queue->counted = true;
     assert_int_equal(obstacles(&scene).count, 0);
     scene.queue->messages = 1;
