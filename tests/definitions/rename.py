@@ -377,7 +377,7 @@ def reports_all_bad_pairs(test):
         assert [fault in line for line in lines] == ([True] if fault else []), (pair, result)
 
 
-def refuses_a_limit_that_the_headers_exceed(test, *tied):
+def refuses_a_limit_that_the_headers_exceed(test, tied=False):
     """The backlog is too long to be read as a matter of course."""
     run(test, definitions(queue("jobs")), "apply")
     channel = test.vhost.channel.connection.channel()
@@ -387,7 +387,8 @@ def refuses_a_limit_that_the_headers_exceed(test, *tied):
     new = renamed(queue_type="quorum", max_length_bytes=22_000_000)
     if tied:
         new = renamed(queue_type="quorum", policies=[
-            policy(f"up-to-{size}", "^work$", max_length_bytes=size * 10**6) for size in tied])
+            policy("length", "^work$", max_length=9000),
+            policy("size", "^work$", max_length_bytes=22_000_000)])
     if broker.version() >= (4, 3):  # where headers count
         said = refused(test, new, "--policies", *RENAME)
         assert ("max-length-bytes deletes" if tied else "with headers") in said, said
@@ -423,7 +424,7 @@ def warns_that_messages_sent_by_name_are_ahead(test):
 CASES = [
     (warns_that_messages_sent_by_name_are_ahead,),
     (refuses_a_limit_that_the_headers_exceed,),
-    (refuses_a_limit_that_the_headers_exceed, 1000, 22),
+    (refuses_a_limit_that_the_headers_exceed, True),
     (keeps_both_names_while_dead_letters_may_need_them,),
     (keeps_the_order_under_a_publisher, "classic", "quorum"),
     (keeps_the_order_under_a_publisher, "quorum", "classic"),
