@@ -378,23 +378,24 @@ def reports_all_bad_pairs(test):
 
 
 def refuses_a_limit_that_the_headers_exceed(test, tied=False):
-    """The backlog is too long to be read as a matter of course."""
+    """With a tie, the backlog is too long to be read as a matter of course."""
+    count, size = (100_100, 250) if tied else (5100, 5000)
     run(test, definitions(queue("jobs")), "apply")
     channel = test.vhost.channel.connection.channel()
-    for _ in range(5100):
-        channel.basic_publish("shop", "jobs", "x", pika.BasicProperties(headers={"a": "b" * 5000}))
-    broker.wait_until(lambda: test.vhost.ready("jobs") == 5100, "the backlog has arrived")
+    for _ in range(count):
+        channel.basic_publish("shop", "jobs", "x", pika.BasicProperties(headers={"a": "b" * size}))
+    broker.wait_until(lambda: test.vhost.ready("jobs") == count, "the backlog has arrived")
     new = renamed(queue_type="quorum", max_length_bytes=22_000_000)
     if tied:
         new = renamed(queue_type="quorum", policies=[
-            policy("length", "^work$", max_length=9000),
+            policy("length", "^work$", max_length=900_000),
             policy("size", "^work$", max_length_bytes=22_000_000)])
     if broker.version() >= (4, 3):  # where headers count
         said = refused(test, new, "--policies", *RENAME)
         assert ("max-length-bytes deletes" if tied else "with headers") in said, said
     else:
         run(test, new, "migrate", "--policies", *RENAME)
-        assert test.vhost.ready("work") == 5100
+        assert test.vhost.ready("work") == count
 
 
 def keeps_both_names_while_dead_letters_may_need_them(test):
