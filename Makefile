@@ -73,13 +73,15 @@ deps: ## install the packages that the build needs
 	@.mk/packages $(BUILD_PACKAGES)
 
 demo: ## build, then plan, apply, diff and sync on a throwaway RabbitMQ
-	@tests/lib/localhost
 	@.mk/packages $(DEMO_PACKAGES)
+	@.mk/demo-needs
+	@tests/lib/localhost
 	@echo 'Building lilyq'
 	@$(MAKE) -s -j$(JOBS) all >/dev/null
 	@.mk/demo $(BUILD)/lilyq
 
 $(BUILD)/obj/%.o: %.c Makefile
+	$(require_libraries)
 	@mkdir -p $(@D)
 	$(call say,CC,$<)$(CC) $(CPPFLAGS) $(DEP_CFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
@@ -87,15 +89,17 @@ $(BUILD)/liblilyq.a: $(LIB_OBJECTS)
 	$(call say,AR,$@)rm -f $@ && $(AR) rcs $@ $^
 
 $(BUILD)/$(SHARED): $(LIB_OBJECTS)
+	$(require_libraries)
 	$(call say,LINK,$@)$(CC) $(SHARED_FLAGS) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) -lm
 
 $(BUILD)/$(LINK_NAME): $(BUILD)/$(SHARED)
 	@ln -sf $(SHARED) $(BUILD)/$(SONAME)
 	@ln -sf $(SONAME) $@
 
-include .mk/toml.mk
+include .mk/libraries.mk .mk/toml.mk
 
 $(BUILD)/lilyq: $(CLI_OBJECTS) $(BUILD)/liblilyq.a
+	$(require_libraries)
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ $(DEP_LIBS) $(TOML_LIBS) -lm
 
 clean: ## remove the build directory
