@@ -204,6 +204,19 @@ def terraform_destroys_nothing_after_a_wrong_old_file(test):
     assert_in_service(neighbour)
 
 
+def terraform_leaves_no_secret(test):
+    team = Team(test, "sales", "terraform", "classic", {"jobs": {}})
+    team.run("mkdir temporary")
+    setup = "export TF_VAR_password=top-secret TMPDIR=$PWD/temporary"
+    search = "grep -rl top-secret ."
+    team.run(f"{setup}; terraform plan -out=control && {search} && rm control")
+    faults = [f'terraform() {{ command terraform "$@" && [[ $1 != {verb} ]]; }}'
+              for verb in ("plan", "show", "apply")]
+    for fault in ("", *faults, "jq() { false; }", "jq() { kill $BASHPID; }"):
+        team.run(f"{setup}\n{fault}\n{team.take_over}", succeeds=not fault)
+        team.run(search, succeeds=False)
+
+
 def new_queues_stay_protected_when_the_operator_declares_again(test, count):
     names = [letter * 150 for letter in "bcdefgh"[:count]]
     team = Team(test, "sales", "kubectl", "quorum", dict.fromkeys(names, retried(100)))
@@ -273,6 +286,7 @@ if __name__ == "__main__":
         *((release_fails_for_wrong_input, tool, "rm old.ini", "old.ini") for tool in TOOLS),
         (release_fails_for_wrong_input, "kubectl", "PREFIX=", "not found"),
         (terraform_destroys_nothing_after_a_wrong_old_file,),
+        (terraform_leaves_no_secret,),
         *((new_queues_stay_protected_when_the_operator_declares_again, count) for count in (1, 7)),
         *((control_loses_retries_and_neighbour_without_the_steps, tool) for tool in TOOLS),
         (control_cannot_update_or_delete_an_unreleased_queue_resource,),

@@ -8,6 +8,7 @@ Unlike the operator, it has finished its work when it exits.
 
 import contextlib
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -75,8 +76,9 @@ def terraform(state, *arguments):
         changes = [{"type": address.partition(".")[0], "change": {"actions": [action]}}
                    for action, group in (("delete", deleted), ("create", wanted.keys() - state))
                    for address in group]
+        variables = {"password": {"value": os.environ.get("TF_VAR_password")}}
         pathlib.Path(arguments[1].removeprefix("-out=")).write_text(
-            json.dumps({"resource_changes": changes}), encoding="utf-8")
+            json.dumps({"variables": variables, "resource_changes": changes}), encoding="utf-8")
         return
     assert arguments == ("apply",), arguments
     for address in deleted:
