@@ -7,9 +7,6 @@
 
 #include <string.h>
 
-/* Added to a policy's index to number its temporary copy. */
-#define HANDOVER_INDEX 100000
-
 /* No broker knows this key, so a policy with it is validated but never set. */
 #define BARRIER_KEY "lilyq-validate-only"
 
@@ -108,7 +105,7 @@ static struct lq_policy handover_of(const struct lq_policy_job *job,
     copy.name = replaced
                     ? lq_format(arena, LQ_FORMER_POLICY_PREFIX "%s", copy.name)
                     : lq_policy_name(arena, job->policies->name, copy.kind,
-                                     HANDOVER_INDEX + index);
+                                     LQ_POLICY_COPY_INDEX + index);
     return copy;
 }
 

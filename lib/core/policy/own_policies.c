@@ -4,6 +4,7 @@
 #include "core/base/pattern.h"
 #include "core/base/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define NAME_MAX_BYTES 100
@@ -72,6 +73,29 @@ bool lq_own_policies_had(const struct lq_own_policies *policies,
         }
     }
     return false;
+}
+
+struct lq_policy_slot lq_policy_slot_of(const char *name)
+{
+    if (!lq_has_prefix(name, LQ_OWN_POLICY_PREFIX)) {
+        return (struct lq_policy_slot){LQ_POLICY_DEFINED, 0};
+    }
+    const char *const dash = strrchr(name, '-');
+    char *rest = NULL;
+    const size_t number = strtoul(dash + 1, &rest, 10);
+    const bool is_numbered = number > 1 && !*rest;
+    const size_t end = is_numbered ? (size_t)(dash - name) : strlen(name);
+
+    for (enum lq_policy_kind kind = LQ_POLICY_AT_LEAST_ONCE;
+         kind <= LQ_POLICY_DLQ_CLASSIC; ++kind) {
+        const size_t length = strlen(words[kind]);
+
+        if (end > length &&
+            after(words[kind], after("-", name + end - length - 1))) {
+            return (struct lq_policy_slot){kind, is_numbered ? number - 1 : 0};
+        }
+    }
+    return (struct lq_policy_slot){LQ_POLICY_DEFINED, 0};
 }
 
 /*

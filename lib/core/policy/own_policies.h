@@ -9,6 +9,9 @@
 /* What the name of each begins with. */
 #define LQ_OWN_POLICY_PREFIX "lilyq-"
 
+/* Added to a policy's index to number the copy that covers it in an update. */
+#define LQ_POLICY_COPY_INDEX 100000
+
 /*
  * Own policies apply to "queues", since RabbitMQ before 3.12 knows no finer
  * word; each pattern matches queues of one type only.
@@ -68,6 +71,20 @@ enum lq_status lq_policy_name_check(const char *name,
 /* Whether an earlier plan may have made the policy of that name. */
 bool lq_own_policies_had(const struct lq_own_policies *policies,
                          const char *name);
+
+/* What lq_policy_name() has made a name of. */
+struct lq_policy_slot {
+    enum lq_policy_kind kind; /* LQ_POLICY_DEFINED: it has another form */
+    size_t index;             /* then 0 */
+};
+
+struct lq_policy_slot lq_policy_slot_of(const char *name);
+
+/* Whether a name is that of the temporary copy of an own policy. */
+static inline bool lq_name_is_policy_copy(const char *name)
+{
+    return lq_policy_slot_of(name).index >= LQ_POLICY_COPY_INDEX;
+}
 
 /* Whether the topology has a quorum DLQ that lilyq-dlq could be for. */
 bool lq_has_quorum_dlq(const struct lq_topology *topology);
