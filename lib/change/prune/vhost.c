@@ -12,6 +12,7 @@
 #include "core/base/text.h"
 #include "core/model/removal.h"
 #include "core/policy/during.h"
+#include "core/policy/options.h"
 #include "core/policy/pcre.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
@@ -137,6 +138,78 @@ static bool is_listed_own_policy(const struct lq_prune_case *about,
                            lq_line_of(LQ_LINE_POLICY, name, live->arena));
 }
 
+/*
+ * Whether the entries may need a policy only during a run: the copy that an
+ * interrupted update has left, or a further policy that this run creates, for
+ * the names of former and new queues together.
+ */
+static bool may_be_temporary(const struct lq_prune_case *about,
+                             const struct lq_live_policy *policy,
+                             const struct lq_step *deletion)
+{
+    struct lq_arena *const arena = about->live->arena;
+
+    if (!about->policies || lq_policy_slot_of(policy->name).index == 0) {
+        return false;
+    }
+    if (about->listed) {
+        return lq_map_get(about->listed, lq_step_id(deletion, arena)) != NULL;
+    }
+    if (!policy->is_planned || lq_name_is_policy_copy(policy->name)) {
+        return lq_name_is_policy_copy(policy->name);
+    }
+    const struct lq_map original = lq_policy_index(about->original, arena);
+
+    return !lq_map_get(&original, policy->name);
+}
+
+/*
+ * Whether `live` can do without a policy: the files do not want it, and each of
+ * its queues also matches the policy of `own` that names the queue.
+ */
+static bool is_superseded(const struct lq_live_policy *policy,
+                          const struct lq_topology *plan,
+                          const struct lq_own_policies *own,
+                          const struct lq_live *live)
+{
+    struct lq_arena *const arena = live->arena;
+    const struct lq_map present = lq_policy_index(live, arena);
+    struct lq_regex *const pattern = lq_regex_compile(policy->pattern, arena);
+    struct lq_map successors = {.arena = arena}; /* patterns, by queue */
+
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        if (lq_str_equal(plan->policies[i].name, policy->name)) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < own->count; ++i) {
+        if (lq_str_equal(own->list[i].name, policy->name)) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < own->count; ++i) {
+        const struct lq_policy *const wanted = &own->list[i];
+        const struct lq_live_policy *const set =
+            lq_map_get(&present, wanted->name);
+        const struct lq_regex *const successor =
+            set ? lq_regex_compile(set->pattern, arena) : NULL;
+
+        for (size_t k = 0; successor && k < wanted->queue_count; ++k) {
+            lq_map_keep(&successors, wanted->queues[k]->name, successor);
+        }
+    }
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (lq_policy_may_apply(live, policy, pattern, queue) &&
+            lq_regex_match(lq_map_get(&successors, queue->name), queue->name) !=
+                LQ_MATCH_YES) {
+            return false;
+        }
+    }
+    return lq_own_policies_had(own, policy->name);
+}
+
 enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
                                        struct lq_steps *steps)
 {
@@ -146,24 +219,40 @@ enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
         return LQ_OK;
     }
     struct lq_live after = *live;
-    const enum lq_status status = lq_live_take_steps(&after, steps);
+    enum lq_status status = lq_live_take_steps(&after, steps);
     const struct lq_map remaining = lq_policy_index(&after, live->arena);
+    const struct lq_topology *const plan = lq_whole(about->plan);
+    const struct lq_own_policies *own = NULL; /* costly, and rarely needed */
+    struct lq_diags unheard;
 
+    lq_diags_init(&unheard, live->arena);
     for (size_t i = 0; i < live->policies.count && status == LQ_OK; ++i) {
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&live->policies, i);
+        struct lq_step deletion = {.kind = LQ_STEP_DELETE_POLICY,
+                                   .name = policy->name,
+                                   .vhost = about->vhost};
+
+        if (!lq_map_get(&remaining, policy->name)) {
+            continue;
+        }
+        if (may_be_temporary(about, policy, &deletion)) {
+            if (!own) {
+                status = lq_own_policies_on(lq_v2_part(plan), &after,
+                                            about->policies, &unheard, &own);
+            }
+            deletion.is_temporary =
+                status == LQ_OK && is_superseded(policy, plan, own, &after);
+        }
         const bool follows_queues =
             lq_is_retirement_policy(policy) ||
             ((lq_is_migration_policy(policy) ||
               is_listed_own_policy(about, policy->name)) &&
              matches_queue(policy, live));
 
-        if (follows_queues && lq_map_get(&remaining, policy->name) &&
-            !matches_queue(policy, &after)) {
-            lq_steps_add(steps,
-                         &(struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
-                                           .name = policy->name},
-                         live->arena);
+        if (deletion.is_temporary ||
+            (follows_queues && !matches_queue(policy, &after))) {
+            lq_steps_add(steps, &deletion, live->arena);
         }
     }
     return status;

@@ -44,7 +44,8 @@ enum lq_status lq_prune_finish(const struct lq_execution *execution,
 
 /*
  * Appends the deletion of each policy of a migration, a retired queue or the
- * owner's entries that has no queue after `steps`. No I/O; LQ_OK or LQ_NOMEM.
+ * owner's entries that has no queue after `steps`, and of each that the entries
+ * needed only during a run. No I/O; LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
                                        struct lq_steps *steps) LQ_CHECK;

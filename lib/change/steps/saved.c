@@ -1,6 +1,7 @@
 #include "change/steps/saved.h"
 
 #include "change/apply/policy_order.h"
+#include "change/steps/patterns.h"
 #include "core/base/file.h"
 #include "core/base/text.h"
 #include "core/json/check.h"
@@ -111,6 +112,14 @@ static json_t *find_namesake(const json_t *steps, size_t first,
     return found;
 }
 
+/* Whether a step sets a policy of the entries. */
+static bool sets_own_policy(const json_t *step)
+{
+    return lq_json_text_is(step, "kind", lq_step_code(LQ_STEP_SET_POLICY)) &&
+           lq_policy_slot_of(lq_json_get_text(step, "name", "")).kind !=
+               LQ_POLICY_DEFINED;
+}
+
 /* The order may differ, since it depends on how long the queues are. */
 static enum lq_status compare(struct lq_json_check *check, json_t *saved,
                               const json_t *present, bool allows_fewer)
@@ -122,6 +131,11 @@ static enum lq_status compare(struct lq_json_check *check, json_t *saved,
          ++i) {
         json_t *const now = json_array_get(present, i);
 
+        /* such steps depend on progress, and their changes were compared */
+        if (allows_fewer && json_object_get(check->document, "changes") &&
+            sets_own_policy(now) && json_array_insert(saved, i, now) != 0) {
+            return LQ_NOMEM;
+        }
         if (!bring_forward(saved, i, now)) {
             return refuse(check, i + 1,
                           allows_fewer ? find_namesake(saved, i, now)
@@ -271,13 +285,8 @@ static const char *judge_planned(const struct lq_changes *saved,
                    ? NULL
                    : "that is not listed";
     }
-    /* `last` shows that this run has planned the creation, from the same files
-     */
-    const bool undoes_creation = then->last && !then->before && !change->after;
-
     /* a policy of entries follows its queues until it goes with the last */
-    if ((!then->after || undoes_creation) &&
-        lq_str_equal(change->kind, "policy") &&
+    if (!then->after && lq_str_equal(change->kind, "policy") &&
         lq_has_prefix(change->name, LQ_OWN_POLICY_PREFIX)) {
         return NULL;
     }
@@ -322,6 +331,7 @@ static bool is_compared(const struct lq_change *change)
            !lq_json_text_is(change->after, "routing_key", LQ_ANCHOR_KEY) &&
            !(lq_str_equal(change->kind, "policy") &&
              (lq_name_is_interim_policy(change->name) ||
+              lq_name_is_policy_copy(change->name) ||
               (!change->after &&
                lq_has_prefix(change->name, LQ_FORMER_POLICY_PREFIX))));
 }
@@ -338,7 +348,7 @@ enum lq_status lq_changes_require(const struct lq_changes *changes,
             is_compared(change) ? judge_planned(listed, change, diags->arena)
                                 : NULL;
 
-        if (fault) {
+        if (fault && !lq_policy_follows_queues(listed, change)) {
             lq_error(diags, NULL,
                      "something has changed since %s: the run would %s, "
                      "but %s",
@@ -404,7 +414,8 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
     for (size_t i = 0; i < saved->changes.items.count && !allows_fewer; ++i) {
         const struct lq_change *const then = lq_change_at(&saved->changes, i);
 
-        if (is_compared(then) && is_missed(&plan->changes, then, arena)) {
+        if (is_compared(then) && is_missed(&plan->changes, then, arena) &&
+            !lq_policy_is_for_former_queues(&saved->changes, then)) {
             lq_error(diags, NULL,
                      CHANGED "the run would not %s; give it the files "
                              "and options of the review%s",

@@ -373,10 +373,11 @@ enum lq_status lq_own_policies_judge(const struct lq_policy_case *about,
                             policy->name) &&
             !lq_policy_serves_others(&judge, policy)) {
             lq_warning(
-                diags, NULL,
-                "policy '%s' is no longer wanted, but stays in force until "
-                "you delete it",
-                policy->name);
+                diags, NULL, "policy '%s' %s", policy->name,
+                lq_name_is_policy_copy(policy->name)
+                    ? "is left from a run that ended early; sync deletes it"
+                    : "is no longer wanted, but stays in force until you "
+                      "delete it");
         }
     }
     return LQ_OK;
