@@ -72,11 +72,11 @@ def play(scenario, test, log):
             yield "messages", f"{sorted(names)} have {numbers}"
 
 
-def judge(scenario, verbose):
+def judge(scenario, verbose, player=play):
     log = []
     try:
         with fixture() as test:
-            problems = list(play(scenario, test, log))
+            problems = list(player(scenario, test, log))
     except Exception:  # fails this scenario, and lets the others finish
         problems = [("harness", traceback.format_exc())]
     return Verdict(scenario, "disagree" if problems else "agree", problems,

@@ -106,6 +106,45 @@ EDITS = [
 ]
 
 
+def edits_of_only_entry(kind, other):
+    """Return the edits of 'mail' as the only entry of its queue type, and so of its policies."""
+    mail = {"queue_type": kind, "routing_key": "mail"}
+    given = {"mail": mail, "news": {"queue_type": other}}
+    renamed = {**mail, "renamed_from": "mail"}
+    retyped = {"mail": {"queue_type": other}}
+    return [Edit(f"the only {kind} entry {what}", None, change, {**given, **more})
+            for what, change, more in (
+                ("comes", {"mail": mail}, {"mail": None}),
+                ("goes", {"mail": None}, {}),
+                ("is renamed", {"mail": None, "post": renamed}, {}),
+                ("changes its type", retyped, {}),
+                (f"becomes the first {other} entry", retyped, {"news": None}),
+                ("changes its name and type",
+                 {"mail": None, "post": {**renamed, "queue_type": other}}, {}))]
+
+
+def long_entries(letters, **keys):
+    """Return quorum entries of which five or six fill the pattern of a policy."""
+    return {letter * 160: {"queue_type": "quorum", "routing_key": letter, **keys}
+            for letter in letters}
+
+
+# Edits that create or end one of lilyq's own policies. `given` has all of the first entries.
+POLICY_EDITS = [
+    *edits_of_only_entry("classic", "quorum"),
+    *edits_of_only_entry("quorum", "classic"),
+    Edit("new delays need a numbered policy for a while", None,
+         long_entries("abcdefg", retry_backoff_millis=1500), long_entries("abcdef")),
+    Edit("a rename needs a numbered policy for a while", None,
+         {"f" * 160: None, **long_entries("g", routing_key="f", renamed_from="f" * 160)},
+         long_entries("abcdef")),
+    Edit("the last entry of a numbered policy goes", None,
+         dict.fromkeys(long_entries("g")), long_entries("abcdefg")),
+    Edit("a retired queue leaves a numbered policy", None,
+         dict.fromkeys(long_entries("fg")), long_entries("abcdefg")),
+]
+
+
 def changed(files, *changes):
     """Return the files after the changes."""
     files = dict(files)
