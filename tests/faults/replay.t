@@ -23,11 +23,12 @@ journal_has() {
     grep -qs "$1" lilyq-replay-*
 }
 
-# breaks COMMAND...: runs it within a replay
+# breaks COMMAND...: runs it within a replay, which it ends
 breaks() {
     refill
     { wait_until 'a few messages are replayed' journal_has 'confirmed.*"last":3' && "$@"; } &
-    replay --expect 20
+    # so slowly that it outlasts the command on a busy machine
+    dlq replay -m --rate 1/s --window 4 --allow-no-consumer --expect 20 orders
     wait $!
 }
 
