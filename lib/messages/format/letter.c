@@ -146,6 +146,20 @@ static void apply_origin(struct lq_letter *letter, const char *main_queue)
     }
 }
 
+/* Takes the time that a consumer has recorded, unless a later time is known. */
+static void take_failure_time(struct lq_letter *letter, struct lq_bytes headers)
+{
+    const int64_t seconds = count_of(headers, LQ_FAILED_AT);
+    int64_t millis = 0;
+
+    if (seconds > 0 && millis_of((uint64_t)seconds, &millis) &&
+        (letter->age_source == LQ_AGE_UNKNOWN ||
+         millis >= letter->died_millis)) {
+        letter->age_source = LQ_AGE_HEADER;
+        letter->died_millis = millis;
+    }
+}
+
 void lq_letter_read(const struct lq_message *message, const char *main_queue,
                     struct lq_letter *out)
 {
@@ -173,6 +187,7 @@ void lq_letter_read(const struct lq_message *message, const char *main_queue,
     lq_origin_read(headers, message->exchange, &out->origin);
     take_deaths(out, headers, main_queue);
     apply_origin(out, main_queue);
+    take_failure_time(out, headers);
     if (out->age_source != LQ_AGE_UNKNOWN) {
         return;
     }

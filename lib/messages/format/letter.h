@@ -14,6 +14,7 @@
 #define LQ_RETRY_COUNT "x-retry-count"
 #define LQ_FAILED_ATTEMPT "x-lily-failure-delivery-attempt"
 #define LQ_REJECTION_CODE "x-lily-rejection-code"
+#define LQ_FAILED_AT "x-lilyq-failed-at" /* an integer: seconds since 1970 */
 #define LQ_REPLAY_ID "x-lilyq-replay-id"
 #define LQ_REPLAY_COUNT "x-lilyq-replay-count"
 

@@ -16,8 +16,8 @@ static const char *const of_failure[] = {LQ_RETRY_COUNT, LQ_FAILED_ATTEMPT,
                                          LQ_REJECTION_CODE, NULL};
 
 static const char *const removed[] = {
-    "x-delivery-count", "x-acquired-count", "CC", "BCC",
-    LQ_REPLAY_ID,       LQ_REPLAY_COUNT,    NULL};
+    "x-delivery-count", "x-acquired-count", "CC",         "BCC",
+    LQ_REPLAY_ID,       LQ_REPLAY_COUNT,    LQ_FAILED_AT, NULL};
 
 /* Whether no replay keeps a header. */
 static bool is_removed(struct lq_bytes name)

@@ -98,6 +98,33 @@ static void a_timestamp_or_a_uuid_of_version_7_tells_the_age(void **state)
     assert_int_equal(letter.died_millis, INT64_C(0x018bcfe56800));
 }
 
+static void the_later_of_a_recorded_failure_and_a_death_counts(void **state)
+{
+    enum { DEATH = 1700000000 };
+    static const struct {
+        int64_t recorded; /* seconds */
+        enum lq_age_source source;
+        int64_t expected; /* seconds */
+    } rows[] = {{DEATH + 5, LQ_AGE_HEADER, DEATH + 5},
+                {DEATH - 5, LQ_AGE_X_DEATH, DEATH},
+                {-1, LQ_AGE_X_DEATH, DEATH},
+                {DEATH * INT64_C(1000), LQ_AGE_X_DEATH, DEATH}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); ++i) {
+        put_headers(&wire);
+        put_integer(&wire, LQ_FAILED_AT, 'l', rows[i].recorded);
+        put_field(&wire, "x-death", 'A');
+        const size_t from = put_begin(&wire);
+        put_death("orders", "rejected", DEATH);
+        put_end(&wire, from);
+        put_end(&wire, 6);
+        const struct lq_letter letter = read_letter();
+        assert_int_equal(letter.age_source, rows[i].source);
+        assert_int_equal(letter.died_millis, rows[i].expected * 1000);
+    }
+}
+
 static void a_time_that_no_clock_shows_tells_nothing(void **state)
 {
     struct lq_letter letter;
@@ -199,6 +226,7 @@ int main(void)
         cmocka_unit_test(
             the_newest_death_tells_why_if_it_was_in_the_main_queue),
         cmocka_unit_test(a_timestamp_or_a_uuid_of_version_7_tells_the_age),
+        cmocka_unit_test(the_later_of_a_recorded_failure_and_a_death_counts),
         cmocka_unit_test(a_time_that_no_clock_shows_tells_nothing),
         cmocka_unit_test(an_event_id_that_is_no_uuid_tells_no_age),
         cmocka_unit_test(other_types_are_as_if_absent),
