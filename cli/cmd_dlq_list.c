@@ -1,6 +1,7 @@
 #include "command.h"
 #include "connection.h"
 #include "core/base/text.h"
+#include "definitions.h"
 #include "input.h"
 #include "letters.h"
 #include "output.h"
@@ -73,8 +74,9 @@ static enum exit_code count(struct invocation *invocation,
         code = option_set(invocation, LILYQ_OPTION_PARTIAL_SCAN, 1);
     }
     if (code == EXIT_DONE && !has_entries(invocation) &&
-        invocation->options.operand_count == 0 &&
-        target.connection.read_management_url) {
+        (definitions_file(invocation) ||
+         (invocation->options.operand_count == 0 &&
+          target.connection.read_management_url))) {
         code = option_set(invocation, LILYQ_OPTION_ALL_QUEUES, 1);
     }
     if (code != EXIT_DONE) {
@@ -100,6 +102,8 @@ static enum exit_code judge_scans(const struct invocation *invocation)
     const size_t refused = info_count(invocation, LILYQ_INFO_UNSCANNED_COUNT);
     const size_t incomplete =
         info_count(invocation, LILYQ_INFO_INCOMPLETE_SCAN_COUNT);
+    const size_t undated =
+        info_count(invocation, LILYQ_INFO_UNDATED_SCAN_COUNT);
     const bool needed =
         refused > 0 && option_text(invocation, &fail_older_option);
 
@@ -109,6 +113,12 @@ static enum exit_code judge_scans(const struct invocation *invocation)
             "the scan could not see all messages of %s: others hold some, or "
             "the read failed",
             lq_counted(invocation->arena, incomplete, "dead-letter queue"));
+    }
+    if (undated > 0 && option_text(invocation, &fail_older_option)) {
+        report_warning(invocation,
+                       "'--fail-older' could not check %s of unknown age; "
+                       "'--fail-above' counts every message",
+                       lq_counted(invocation->arena, undated, "message"));
     }
     if (needed) {
         report_error(
@@ -240,7 +250,7 @@ const struct command cmd_dlq_list = {
     .common = {"output", "fail-above", "all-queues", "management-url"},
     .heading = "Commands",
     .operands = OPERAND_FILES,
-    .traits = {.use = USE_READ, .only_reads = true},
+    .traits = {.use = USE_READ, .only_reads = true, .finds_queues = true},
     .options = {options, connection_options},
     .run = run_command,
 };

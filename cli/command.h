@@ -90,6 +90,7 @@ struct command_traits {
     bool only_adds; /* it deploys, but deletes and retires no queue */
     /* It finds objects that the files lack, so skipped files matter to it. */
     bool finds_leftovers;
+    bool finds_queues; /* without entries, it asks the broker for the queues */
     bool checks_names; /* it warns of names that look like mistakes */
     /* It needs no broker to check files, of any vhosts and owners. */
     bool checks_files;

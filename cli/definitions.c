@@ -61,7 +61,8 @@ static enum exit_code set_scope(struct invocation *invocation)
                : EXIT_FAILED;
 }
 
-enum exit_code definitions_prepare(struct invocation *invocation)
+enum exit_code definitions_prepare(struct invocation *invocation,
+                                   bool needs_entries)
 {
     struct lilyq *const run = invocation->run;
     const char *const file = definitions_file(invocation);
@@ -80,17 +81,23 @@ enum exit_code definitions_prepare(struct invocation *invocation)
                    ? EXIT_DONE
                    : EXIT_INVALID;
     }
-    /* '--dlq' needs no entry */
     if (!option_applies(invocation->command, &from_vhost_option) &&
-        !option_text(invocation, &option_dlq) &&
         !option_named(invocation, "to-quorum")) {
-        return command_refuse(
-            invocation,
-            "%s is a definitions file, but '%s' needs queue entries; "
-            "plan, apply, diff, sync, lint, migrate and prune take it",
-            file, invocation->command->name);
+        /* a file whose entries are invalid may have left the run without any */
+        if (input_has_entries(invocation) || lilyq_error_count(run) > 0) {
+            code = option_set(invocation, LILYQ_OPTION_ENTRIES_ONLY, 1);
+        } else if (needs_entries && !invocation->command->traits.finds_queues) {
+            return command_refuse(
+                invocation,
+                "%s is a definitions file, but '%s' needs queue entries; %s",
+                file, invocation->command->name,
+                option_applies(invocation->command, &option_dlq)
+                    ? "name a dead-letter queue with '--dlq'"
+                    : "plan, apply, diff, sync, lint, migrate and prune take "
+                      "it");
+        }
     }
-    if (lilyq_error_count(run) == 0) {
+    if (code == EXIT_DONE && lilyq_error_count(run) == 0) {
         /* planning sorts the warnings so far; they are shown after it */
         const size_t shown = invocation->shown;
 

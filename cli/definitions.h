@@ -18,9 +18,11 @@ const char *definitions_file(const struct invocation *invocation);
 bool definitions_only(const struct invocation *invocation);
 
 /*
- * Between loading and planning: refuses such files for a command that needs
- * entries, and otherwise tells the run which part of them is wanted.
+ * Between loading and planning: tells the run which part of such files is
+ * wanted. A command that takes only entries leaves the files out. With
+ * `needs_entries`, that command refuses them if no other file has an entry.
  */
-enum exit_code definitions_prepare(struct invocation *invocation);
+enum exit_code definitions_prepare(struct invocation *invocation,
+                                   bool needs_entries);
 
 #endif

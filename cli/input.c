@@ -857,7 +857,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
     }
     loading = load_all(invocation, needs_entries);
     warn_unread_settings(invocation);
-    code = definitions_prepare(invocation);
+    code = definitions_prepare(invocation, needs_entries);
     if (code == EXIT_DONE) {
         code = owner_prepare(invocation);
     }

@@ -257,6 +257,9 @@ enum lilyq_option {
     /* 0 or 1: lilyq_lint() looks only for errors, in all files; it then also
      * takes definitions after lilyq_choose() */
     LILYQ_OPTION_LINT_ERRORS,
+    /* 0 or 1, for lilyq_plan(): definitions files give the entries only their
+     * owner and virtual host. Such a plan is not for deploying or comparing */
+    LILYQ_OPTION_ENTRIES_ONLY,
 };
 
 /*
@@ -402,6 +405,8 @@ enum lilyq_info {
      * brokers for which the files were not checked; "" if none matters.
      */
     LILYQ_INFO_LINT_UNCHECKED,
+    /* Number, after lilyq_dlq_list(): scanned messages of unknown age. */
+    LILYQ_INFO_UNDATED_SCAN_COUNT,
 };
 
 /* A command of the program that ends drift. The run owns it. */

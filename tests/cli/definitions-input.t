@@ -144,9 +144,46 @@ exits 4 'apply refuses definitions that changed since'
 run "$lilyq" plan entries.ini clash.json
 like "$status $err" "^2 .*also defined at entries.ini:[0-9]+, with another 'type'.*1 problem" \
     'a file may repeat the objects of entries, but not contradict them'
-run "$lilyq" alerts entries.ini d.json
+run "$lilyq" alerts d.json
 is "$status $err" "2 lilyq: d.json is a definitions file, but 'alerts' needs queue entries;\
  plan, apply, diff, sync, lint, migrate and prune take it" 'other commands refuse in one line'
+run "$lilyq" dlq show a d.json --url "amqp://$closed"
+like "$status $err" "^2 .*name a dead-letter queue with '--dlq'" 'dlq names its option for such files'
+run "$lilyq" plan -o terraform entries.ini d.json
+like "$status $err" '^2 .*name only the files of entries' 'a format for deploying leaves no file out'
+
+# beside_entries JSON WARNING...: with this file in their directory, the commands for
+# entries print what they print without it. Only the named commands warn.
+beside_entries() {
+    local command words expected
+
+    echo "$1" >both/more.json
+    for command in alerts 'explain orders.created' permissions policies; do
+        read -ra words <<<"$command"
+        expected=0
+        [[ " ${*:2} " != *" ${words[0]} "* ]] || expected=1
+        run "$lilyq" "${words[@]}" both
+        is "$status $(grep -c more.json <<<"$err") $out" \
+            "0 $expected $("$lilyq" "${words[@]}" -q both/lilyq.ini)" "$command beside $1"
+    done
+}
+mkdir both
+"$lilyq" init -q | sed '/^\[queue:/a queue_type = quorum' >both/lilyq.ini
+beside_entries '{"bindings": [{"source": "in", "destination": "orders.created"}]}' permissions
+beside_entries '{"exchanges": [], "queues": [{"name": "a"}]}' alerts permissions
+beside_entries '{"policies": [{"name": "p", "pattern": ".", "definition": {"max-length": 9}}]}' \
+    alerts explain policies
+beside_entries '{"vhosts": [{"name": "/"}], "users": [{"name": "a", "tags": []}]}'
+beside_entries '{"exchanges": [{"name": "a", "type": "topic", "vhost": "x"},'\
+' {"name": "a", "type": "topic", "vhost": "y"}]}' permissions
+echo '{"lilyq_owner": "mail", "queues": [{"name": "a", "vhost": "shop"}]}' >both/more.json
+is "$("$lilyq" permissions -q both)" "$("$lilyq" permissions -q both/lilyq.ini --owner mail --vhost shop)" \
+    'the file gives the entries its owner and its virtual host'
+is "$("$lilyq" permissions -q both --vhost other | jq -r '.permissions[0].vhost')" other \
+    'unless another virtual host is named'
+echo '{"exchanges": [{"name": 1}]}' >both/more.json
+run "$lilyq" permissions both
+like "$status $err" '^2 both/more.json:1' 'an invalid file is still refused'
 
 mkdir bare
 cp d.json bare/definitions.json

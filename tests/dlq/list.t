@@ -177,6 +177,7 @@ exits 3 'an alarm is raised by a letter that is too old'
 has "$err" "use '--fail-above' instead" "Lily's users are pointed to the alarm by count"
 list -m --scan 1 --fail-older 1h
 exits 0 'but not by one that does not say how old it is'
+has "$err" "warning: '--fail-older' could not check 2 messages of unknown age" 'which gets a warning'
 for name in orders.created orders.paid; do
     is "$(take "$name.dlq.v2" | jq -r '.body' | paste -sd ' ')" \
         "$(jq -r '.message.body' sent | paste -sd ' ')" \

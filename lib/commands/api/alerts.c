@@ -13,6 +13,10 @@ enum lilyq_status lilyq_render_alerts(struct lilyq *run,
             : lq_session_misuse(run, "there is no plan to render");
 
     if (status == LQ_OK) {
+        lq_wanted_warn_left_out(
+            &run->wanted, LQ_HAS_QUEUES | LQ_HAS_POLICIES,
+            "the rules cover neither its queues nor the limits of its policies",
+            &run->diags);
         status = format == LILYQ_ALERTS_PROMETHEUS
                      ? lq_alerts_render(lq_session_chosen(run), vhost,
                                         &run->arena, lq_session_sink(run, sink))

@@ -56,6 +56,9 @@ static enum lq_status explain(struct lilyq *run, const char *queue,
     if (status != LQ_OK) {
         return status;
     }
+    lq_wanted_warn_left_out(&run->wanted, LQ_HAS_POLICIES,
+                            "its policies may change the delays and limits",
+                            &run->diags);
     if (!is_load_sound(options)) {
         return lq_session_misuse(
             run, "a load must be up to 1000000 messages a second, with "

@@ -149,6 +149,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
         return number(dlq->list, dlq->list ? dlq->list->unscanned : 0);
     case LILYQ_INFO_INCOMPLETE_SCAN_COUNT:
         return number(dlq->list, dlq->list ? dlq->list->incomplete : 0);
+    case LILYQ_INFO_UNDATED_SCAN_COUNT:
+        return number(dlq->list, dlq->list ? dlq->list->undated : 0);
     case LILYQ_INFO_DESTINATIONS:
         return text(targets ? targets->summary : NULL);
     case LILYQ_INFO_NOT_RETURNED_COUNT:

@@ -57,6 +57,10 @@ static enum lq_status render(struct lilyq *run,
     if (status != LQ_OK) {
         return status;
     }
+    lq_wanted_warn_left_out(&run->wanted, LQ_HAS_ROUTES | LQ_HAS_QUEUES,
+                            "extend the patterns for its queues, exchanges and "
+                            "bindings, as lilyq-permissions(1) says",
+                            &run->diags);
     switch (format) {
     case LILYQ_PERMISSIONS_JSON:
         return lq_permissions_json_render(&found, sink);

@@ -72,6 +72,7 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
     lq_session_check_environments(run);
     lq_config_check_owners(&run->config, owner != NULL, &run->diags);
     run->wanted.owner = owner ? owner : lq_config_owner(&run->config);
+    run->wanted.entries_only = lq_option_number(run, LILYQ_OPTION_ENTRIES_ONLY);
     run->wanted.definitions = (struct lq_definitions_input){
         .vhost = vhost,
         .from_vhost = lq_option_text(run, LILYQ_OPTION_FROM_VHOST),

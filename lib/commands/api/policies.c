@@ -25,6 +25,9 @@ static enum lq_status render(struct lilyq *run,
     if (status != LQ_OK) {
         return status;
     }
+    lq_wanted_warn_left_out(
+        &run->wanted, LQ_HAS_POLICIES,
+        "'lilyq lint' checks its policies together with these", &run->diags);
     switch (format) {
     case LILYQ_POLICIES_JSON:
         return lq_policies_json_render(&set, sink);

@@ -86,6 +86,10 @@ static enum lq_status rehearse(struct lilyq *run,
     if (status != LQ_OK) {
         return status;
     }
+    lq_wanted_warn_left_out(
+        &run->wanted, LQ_HAS_ROUTES | LQ_HAS_POLICIES,
+        "its bindings and policies count only once they are deployed",
+        &run->diags);
     rehearsal->scenery.plan = lq_session_entries(run);
     rehearsal->scenery.live = live;
     rehearsal->scenery.scale = options->scale > 0 ? options->scale : 1;

@@ -158,6 +158,18 @@ static enum lq_status add_definitions(struct lq_wanted *wanted,
     if (input->count == 0) {
         return LQ_OK;
     }
+    /* if a file is invalid, planning it reports the problems */
+    if (wanted->entries_only &&
+        lq_definitions_summarize(input, diags->arena, &wanted->left_out)) {
+        struct lq_topology *const copy =
+            *plan ? lq_clone(diags->arena, *plan, sizeof(*copy)) : NULL;
+
+        if (copy) {
+            copy->vhost = wanted->left_out.vhost;
+        }
+        *plan = copy;
+        return lq_arena_status(diags->arena, LQ_OK);
+    }
     const enum lq_status status =
         lq_definitions_plan(input, *plan, diags, plan);
     if (status == LQ_NOMEM || !*plan) {
@@ -254,6 +266,12 @@ enum lq_status lq_wanted_check_vhost(const struct lq_wanted *wanted,
     const struct lq_place place = {.file = lq_wanted_file(wanted)};
     const struct lq_topology *const plan = wanted->first.plan;
 
+    /* a sync would delete the objects of the files that are left out */
+    if (wanted->left_out.contents) {
+        return lq_error(diags, &place,
+                        "is left out by LILYQ_OPTION_ENTRIES_ONLY, but this "
+                        "needs all files");
+    }
     if (plan->listed) {
         return lq_error(diags, &place,
                         "is planned for all its vhosts, but this needs one: "
@@ -274,8 +292,25 @@ enum lq_status lq_wanted_need_entries(const struct lq_wanted *wanted,
     const struct lq_place place = {.file = lq_wanted_file(wanted)};
 
     return place.file
-               ? lq_error(diags, &place,
-                          "is a definitions file, but %s needs queue entries",
-                          what)
+               ? lq_error(
+                     diags, &place,
+                     "is a definitions file, but %s needs queue entries%s",
+                     what,
+                     wanted->config->entries.count > 0
+                         ? "; to leave it out, name only the files of entries"
+                         : "")
                : LQ_OK;
+}
+
+void lq_wanted_warn_left_out(const struct lq_wanted *wanted, unsigned contents,
+                             const char *effect, struct lq_diags *diags)
+{
+    const struct lq_definitions_input *const input = &wanted->definitions;
+
+    for (size_t i = 0; wanted->left_out.contents && i < input->count; ++i) {
+        if (wanted->left_out.contents[i] & contents) {
+            lq_warning(diags, &(struct lq_place){.file = input->files[i].file},
+                       "this definitions file is left out: %s", effect);
+        }
+    }
 }

@@ -25,6 +25,7 @@ struct lq_wanted {
     /* Names the deployment, and so goes into each plan; or NULL. */
     const char *owner;
     const struct lq_skipped_file *skipped; /* for each plan too; or NULL */
+    bool entries_only;                     /* LILYQ_OPTION_ENTRIES_ONLY */
     /* How to read the definitions files; `files`, `count` and `spared` are
      * filled in. */
     struct lq_definitions_input definitions;
@@ -34,6 +35,7 @@ struct lq_wanted {
     const struct lq_removals *removals; /* each plan has them too */
     const char *home_vhost; /* of objects that name none, among several */
     const struct lq_records *records; /* NULL without the whole file */
+    struct lq_definitions_summary left_out; /* zeroed without `entries_only` */
 };
 
 /* Plans entries and definitions files. LQ_OK, LQ_INVALID or LQ_NOMEM. */
@@ -70,7 +72,9 @@ void lq_vhost_revert(struct lq_vhost *vhost, const struct lq_map *reverts);
 /* Whether a vhost is to have no exchange, queue or policy. */
 bool lq_topology_is_empty(const struct lq_topology *plan);
 
-/* LQ_INVALID with an error unless the plan is for this one vhost (NULL: "/").
+/*
+ * LQ_INVALID with an error unless the plan is of all files, and for this one
+ * vhost (NULL: "/").
  */
 enum lq_status lq_wanted_check_vhost(const struct lq_wanted *wanted,
                                      const char *vhost,
@@ -80,5 +84,12 @@ enum lq_status lq_wanted_check_vhost(const struct lq_wanted *wanted,
 enum lq_status lq_wanted_need_entries(const struct lq_wanted *wanted,
                                       const char *what,
                                       struct lq_diags *diags) LQ_CHECK;
+
+/*
+ * Warns of each file that `entries_only` has left out, if it has any of
+ * `contents` (enum lq_file_contents). `effect` says what the result lacks.
+ */
+void lq_wanted_warn_left_out(const struct lq_wanted *wanted, unsigned contents,
+                             const char *effect, struct lq_diags *diags);
 
 #endif

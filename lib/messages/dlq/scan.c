@@ -167,6 +167,7 @@ enum lq_status lq_scan_all(struct lq_look *look, struct lq_stock_list *list,
         if (status == LQ_OK && row->scan) {
             list->unscanned += row->scan->refusal != NULL;
             list->incomplete += row->scan->incomplete;
+            list->undated += row->scan->undated;
             if (partial && row->scan->refusal) {
                 lq_diags_excuse(look->session.diags, &before);
             }

@@ -43,6 +43,7 @@ struct lq_stock_list {
     /* Set by lq_scan_all(). */
     size_t unscanned;       /* rows whose scan has a `refusal` */
     size_t incomplete;      /* rows whose scan is `incomplete` */
+    size_t undated;         /* scanned messages of unknown age */
     struct lq_array errors; /* const char *: why scans were refused or failed */
 };
 

@@ -313,14 +313,14 @@ static void distribute(struct lq_objects *all, struct vhost_parts *parts)
     }
 }
 
-/* The only vhost of the files, or else "/". */
-static const char *default_home(const struct lq_objects *objects,
-                                struct lq_arena *arena)
+/* The only vhost of the files, or else `otherwise`. */
+static const char *only_vhost(const struct lq_objects *objects,
+                              const char *otherwise, struct lq_arena *arena)
 {
     const struct vhost_list all = list_vhosts(objects, NULL, arena);
     const char *const only = all.first ? all.first : objects->original_vhost;
 
-    return all.count <= 1 && only ? only : "/";
+    return all.count <= 1 && only ? only : otherwise;
 }
 
 /* Plans each vhost; returns the first, or NULL when out of memory. */
@@ -331,8 +331,8 @@ static struct lq_topology *plan_each(const struct lq_definitions_input *input,
 {
     struct vhost_parts parts = {
         .input = input,
-        .home =
-            input->vhost ? input->vhost : default_home(objects, diags->arena),
+        .home = input->vhost ? input->vhost
+                             : only_vhost(objects, "/", diags->arena),
         .end = &parts.first};
 
     lq_map_init(&parts.by_name, diags->arena);
@@ -396,4 +396,35 @@ enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
     }
     *out = plan;
     return lq_diags_status(diags, errors);
+}
+
+bool lq_definitions_summarize(const struct lq_definitions_input *input,
+                              struct lq_arena *arena,
+                              struct lq_definitions_summary *out)
+{
+    static const unsigned bits[LQ_OBJECT_KINDS] = {
+        [LQ_OBJECT_EXCHANGE] = LQ_HAS_ROUTES,
+        [LQ_OBJECT_QUEUE] = LQ_HAS_QUEUES,
+        [LQ_OBJECT_BINDING] = LQ_HAS_ROUTES,
+        [LQ_OBJECT_POLICY] = LQ_HAS_POLICIES};
+    struct lq_objects objects = {.end = &objects.first};
+    struct lq_diags unheard;
+
+    lq_diags_init(&unheard, arena);
+    out->contents = lq_alloc_array(arena, input->count, sizeof(*out->contents));
+    for (size_t i = 0; out->contents && i < input->count; ++i) {
+        struct lq_object *const *const added = objects.end;
+        const struct lq_object *const operators = objects.operator_policies;
+
+        lq_objects_read(&input->files[i], &unheard, &objects);
+        for (const struct lq_object *at = *added; at; at = at->next) {
+            out->contents[i] |= bits[at->kind];
+        }
+        if (objects.operator_policies != operators) {
+            out->contents[i] |= LQ_HAS_POLICIES;
+        }
+    }
+    out->vhost =
+        input->vhost ? input->vhost : only_vhost(&objects, NULL, arena);
+    return unheard.error_count == 0 && !arena->failed;
 }

@@ -40,4 +40,25 @@ enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
                                    struct lq_diags *diags,
                                    const struct lq_topology **out) LQ_CHECK;
 
+/* What a definitions file has, as bits. */
+enum lq_file_contents {
+    LQ_HAS_ROUTES = 1, /* exchanges or bindings */
+    LQ_HAS_QUEUES = 2,
+    LQ_HAS_POLICIES = 4 /* also operator policies */
+};
+
+/* What a run that plans only entries knows of its definitions files. */
+struct lq_definitions_summary {
+    const char *vhost;  /* to which the entries are deployed; NULL: not named */
+    unsigned *contents; /* enum lq_file_contents, for each file */
+};
+
+/*
+ * Reads the files without planning them, and reports nothing. False if a file
+ * is invalid, or when out of memory. `out` lives in the arena.
+ */
+bool lq_definitions_summarize(const struct lq_definitions_input *input,
+                              struct lq_arena *arena,
+                              struct lq_definitions_summary *out);
+
 #endif

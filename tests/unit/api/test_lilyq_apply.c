@@ -189,6 +189,27 @@ static void counts_what_it_created(void **state)
     lilyq_free(run);
 }
 
+static void refuses_a_plan_that_leaves_definitions_out(void **state)
+{
+    static const char json[] =
+        "{\"exchanges\": [{\"name\": \"in\", \"type\": \"topic\"}]}";
+    struct lilyq *const run = lilyq_new();
+    struct lilyq_report report;
+
+    (void)state;
+    assert_int_equal(load_ini(run, "orders.ini", ORDERS), LILYQ_OK);
+    assert_int_equal(lilyq_load_text(run, "in.json", json, sizeof(json) - 1,
+                                     LILYQ_INPUT_JSON),
+                     LILYQ_OK);
+    assert_int_equal(lilyq_set_option_number(run, LILYQ_OPTION_ENTRIES_ONLY, 1),
+                     LILYQ_OK);
+    assert_int_equal(lilyq_plan(run), LILYQ_OK);
+    assert_int_equal(lilyq_apply(run, &anywhere, NULL, NULL, &report),
+                     LILYQ_INVALID);
+    assert_int_equal(script.declares, 0);
+    lilyq_free(run);
+}
+
 static void counts_what_was_there(void **state)
 {
     struct lilyq *const run = plan_orders();
@@ -731,6 +752,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(counts_what_it_created, reset),
+        cmocka_unit_test_setup(refuses_a_plan_that_leaves_definitions_out,
+                               reset),
         cmocka_unit_test_setup(counts_what_was_there, reset),
         cmocka_unit_test_setup(counts_what_it_declared_without_a_look, reset),
         cmocka_unit_test_setup(counts_what_a_dry_run_leaves, reset),
