@@ -1,8 +1,8 @@
 """Cases of guide.t. Arguments select cases by name.
 
 Only the URLs in a command are changed, so that they lead to the test's broker.
-guide_consumer.py, guide_lily.py, guide_workflow.py, guide_recipes.py and guide_routes.py have
-further cases.
+guide_consumer.py, guide_directory.py, guide_lily.py, guide_workflow.py, guide_recipes.py and
+guide_routes.py have further cases.
 """
 
 import json
@@ -16,6 +16,7 @@ from harness.shop import run_cases
 from harness.worker import working
 
 import guide_consumer
+import guide_directory
 import guide_lily
 import guide_recipes
 import guide_routes
@@ -205,8 +206,10 @@ def incident_without_a_file(shop, kind):
 
 def incident_with_an_entry(shop, kind):
     reader = Reader(shop)
-    reader.write("lilyq.ini", f"{ENTRY}queue_type = {kind}\n")
-    reader.prepare("lilyq apply")
+    reader.write("topology/lilyq.ini", f"{ENTRY}queue_type = {kind}\n")
+    reader.write("topology/routes.json", json.dumps({"bindings": [
+        {"source": "orders", "routing_key": "orders.imported", "destination": "orders.created"}]}))
+    reader.prepare("lilyq apply topology")
     queues, replayed = ("orders.created", "orders.created.dlq.v2"), (0, f"replayed {COUNT}")
     for part, expected in ((slice(3), [(0, "orders.created"), (0, "rejected"), replayed]),
                            (slice(3, None), [(3, f"would replay {COUNT}"), replayed])):
@@ -237,8 +240,8 @@ def an_incident_with_a_quorum_entry(shop):
 # The longest come first.
 CASES = [*guide_workflow.CASES, an_incident_with_a_quorum_entry, an_incident_with_a_classic_entry,
          another_queue_type_under_a_consumer, quorum_queues, *guide_lily.CASES, *guide_routes.CASES,
-         *guide_consumer.CASES, *guide_recipes.CASES, new_bounds, the_readme_for_definitions,
-         new_delays, a_new_name, environments, the_readme_for_entries,
+         *guide_directory.CASES, *guide_consumer.CASES, *guide_recipes.CASES, new_bounds,
+         the_readme_for_definitions, new_delays, a_new_name, environments, the_readme_for_entries,
          an_incident_with_classic_queues, an_incident_with_quorum_queues, adopting_a_broker,
          applying_a_reviewed_plan, accepting_a_finding]
 

@@ -1,6 +1,7 @@
 """Cases of guide.t that run the guide's consumer, with one more line in its handler."""
 
 import contextlib
+import json
 import shlex
 import signal
 import sys
@@ -130,6 +131,24 @@ def a_consumer_keeps_properties(shop):
         assert properties.headers["tenant"] == "a" and "x-death" not in properties.headers
 
 
+def a_consumer_records_the_failure(shop):
+    service = Service(shop, QUICK)
+    monitor = "lilyq dlq list --scan 9 --fail-older"
+    with service.running():
+        service.send(NEVER, timestamp=1)
+        service.await_only({DLQ: 1})
+    service.prepare(f"lilyq dlq show -o json {QUEUE} > shown.json")
+    letter, = json.loads((service.files / "shown.json").read_text())["letters"]
+    assert (letter["attempt"], letter["died_at_source"]) == (4, "header"), letter
+    for limit, expected in ("1d", 0), ("1ms", 3):
+        service.await_only({DLQ: 1})
+        status, screen = service.at_terminal(f"{monitor} {limit}")
+        assert status == expected and "warning" not in screen, (status, screen)
+    service.prepare(f"lilyq dlq replay --yes --allow-refused --allow-no-consumer {QUEUE}")
+    (_, properties, _), = shop.take(QUEUE)
+    assert properties.timestamp == 1 and "x-lilyq-failed-at" not in properties.headers
+
+
 def check_refused_retries(service):
     """The bucket takes nothing, so a message goes to the DLQ, or waits until that has room."""
     with service.running():
@@ -184,4 +203,4 @@ def a_consumer_with_a_missing_exchange(shop):
 CASES = [a_consumer_of_a_quorum_entry, a_consumer_of_a_classic_entry, a_consumer_keeps_properties,
          a_consumer_with_a_full_bucket, a_consumer_with_a_full_quorum_bucket,
          a_consumer_with_a_missing_bucket, a_consumer_with_a_missing_exchange,
-         a_consumer_without_retries]
+         a_consumer_without_retries, a_consumer_records_the_failure]
