@@ -34,7 +34,8 @@ RUNS = {
 }
 CALLS = [{"id": 1, "method": "initialize", "params": {"protocolVersion": "2025-06-18"}},
          {"method": "notifications/initialized"},
-         {"id": 2, "method": "tools/call", "params": {"name": "list_dead_letters", "arguments": {}}}]
+         {"id": 2, "method": "tools/call",
+          "params": {"name": "list_dead_letters", "arguments": {}}}]
 
 
 def subscriber(shop):

@@ -68,7 +68,9 @@ static size_t count_records(const struct lilyq *run, enum lq_result result)
 static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
 {
     const struct lq_topology *const plan = lq_session_plan(run);
+    static const struct lq_stock_list no_list;
     const struct lq_dlq_results *const dlq = &run->dlq;
+    const struct lq_stock_list *const list = dlq->list ? dlq->list : &no_list;
     const struct lq_targets *const targets = dlq->job.targets;
 
     switch (info) {
@@ -146,11 +148,11 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_DUPLICATE_COUNT:
         return number(true, dlq->remedy.duplicates);
     case LILYQ_INFO_UNSCANNED_COUNT:
-        return number(dlq->list, dlq->list ? dlq->list->unscanned : 0);
+        return number(dlq->list, list->unscanned);
     case LILYQ_INFO_INCOMPLETE_SCAN_COUNT:
-        return number(dlq->list, dlq->list ? dlq->list->incomplete : 0);
+        return number(dlq->list, list->incomplete);
     case LILYQ_INFO_UNDATED_SCAN_COUNT:
-        return number(dlq->list, dlq->list ? dlq->list->undated : 0);
+        return number(dlq->list, list->undated);
     case LILYQ_INFO_DESTINATIONS:
         return text(targets ? targets->summary : NULL);
     case LILYQ_INFO_NOT_RETURNED_COUNT:
