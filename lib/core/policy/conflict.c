@@ -4,6 +4,7 @@
 #include "core/model/names.h"
 #include "core/policy/difference.h"
 #include "core/policy/during.h"
+#include "core/policy/retained.h"
 #include "core/policy/settings.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
@@ -280,6 +281,10 @@ static void judge_stranger(struct lq_judge *judge,
     uint64_t delay = 0;
 
     if (!met.other || !lq_policy_is_own(&judge->future, met.other)) {
+        return;
+    }
+    /* only a renamed classic DLQ leaves a pattern early, which is harmless */
+    if (lq_is_of_renamed_entry(&judge->names, judge->live, queue->name)) {
         return;
     }
     met.own = index_of(judge, met.other);

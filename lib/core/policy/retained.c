@@ -3,7 +3,6 @@
 #include "core/base/percent.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
-#include "core/model/own.h"
 #include "core/model/removal.h"
 #include "core/policy/in_force.h"
 #include "core/state/owners.h"
@@ -39,7 +38,17 @@ static bool is_unlisted(const struct lq_own *names, const char *name,
            lq_own_entry(names, name, length, &out->logical) == LQ_OWN_ENTRY;
 }
 
-/* The same for an entry that has left the owner's files, or is forgotten. */
+bool lq_is_of_renamed_entry(const struct lq_own *names,
+                            const struct lq_live *live, const char *queue)
+{
+    return names->renamed.count > 0 &&
+           lq_map_get(&names->renamed, lq_name_entry(queue, live->arena)) &&
+           !lq_other_owner(live, names->plan->owner,
+                           lq_line_of(LQ_LINE_QUEUE, queue, live->arena));
+}
+
+/* As is_unlisted(), for an entry that has left the owner's files, or is
+ * forgotten or renamed. */
 static bool has_left(const struct lq_own *names, const struct lq_live *live,
                      const char *name, struct lq_queue *out)
 {
@@ -52,6 +61,7 @@ static bool has_left(const struct lq_own *names, const struct lq_live *live,
                     : LQ_ROLE_MAIN};
     return !lq_own_binding_to(names, lq_name_entry(name, live->arena)) &&
            (lq_owner_lists(live, names->plan->owner, LQ_LINE_QUEUE, name) ||
+            lq_is_of_renamed_entry(names, live, name) ||
             lq_queue_removal(names->plan, LQ_FORGET, live->vhost, name)) &&
            !lq_other_owner(live, names->plan->owner,
                            lq_line_of(LQ_LINE_QUEUE, name, live->arena));

@@ -3,6 +3,7 @@
 #ifndef LQ_POLICY_RETAINED_H
 #define LQ_POLICY_RETAINED_H
 
+#include "core/model/own.h"
 #include "core/policy/in_force.h"
 #include "core/policy/own_policies.h"
 #include "core/state/live.h"
@@ -34,5 +35,9 @@ const struct lq_live_policy *
 lq_policy_of_listed(const struct lq_policies *policies,
                     const struct lq_topology *plan, const char *policy_name,
                     const char *queue);
+
+/* Whether a queue has an entry's former name, and no other owner lists it. */
+bool lq_is_of_renamed_entry(const struct lq_own *names,
+                            const struct lq_live *live, const char *queue);
 
 #endif
