@@ -79,9 +79,10 @@ def play(scenario, test, log):
 
 
 def scenarios():
-    for turn, edit in enumerate(table.POLICY_EDITS):
+    for edit in table.POLICY_EDITS:
         yield Scenario(edit, "sync --yes", False)
-        for command in COMMANDS if "ALL" in os.environ else [COMMANDS[turn % len(COMMANDS)]]:
+        has_all = "ALL" in os.environ or edit.name == "two entries swap their types"
+        for command in COMMANDS if has_all else COMMANDS[:1]:
             yield Scenario(edit, command, True)
 
 

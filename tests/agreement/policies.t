@@ -5,7 +5,7 @@
 #
 #     [ALL=1] [EDITS=REGEX] tests/agreement/policies.t [-l] [-v] [-j JOBS]
 #
-# The commands take turns; with ALL, each command makes each edit.
+# Most edits interrupt only `sync --steps`; with ALL, each edit interrupts each command.
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"

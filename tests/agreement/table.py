@@ -129,10 +129,23 @@ def long_entries(letters, **keys):
             for letter in letters}
 
 
+QUORUM = {"queue_type": "quorum"}
+
 # Edits that create or end one of lilyq's own policies. `given` has all of the first entries.
 POLICY_EDITS = [
     *edits_of_only_entry("classic", "quorum"),
     *edits_of_only_entry("quorum", "classic"),
+    Edit("two entries swap their types", None,
+         {"mail": QUORUM, "news": {"queue_type": "classic"}}, {"mail": {}, "news": QUORUM}),
+    Edit("one quorum entry goes, and the other becomes classic", None,
+         {"mail": None, "news": {"queue_type": "classic"}}, {"mail": QUORUM, "news": QUORUM}),
+    Edit("without an owner, the only classic entry changes its type", None,
+         {"mail": QUORUM}, {"broker": {"owner": None}, "mail": {}}),
+    *(Edit(f"without an owner, a {kind} entry is renamed", None,
+           {"mail": None,
+            "post": {"queue_type": kind, "routing_key": "mail", "renamed_from": "mail"}},
+           {"broker": {"owner": None}, "mail": {"queue_type": kind}})
+      for kind in ("classic", "quorum")),
     Edit("new delays need a numbered policy for a while", None,
          long_entries("abcdefg", retry_backoff_millis=1500), long_entries("abcdef")),
     Edit("a rename needs a numbered policy for a while", None,

@@ -140,23 +140,29 @@ static bool is_listed_own_policy(const struct lq_prune_case *about,
 
 /*
  * Whether the entries may need a policy only during a run: the copy that an
- * interrupted update has left, or a further policy that this run creates, for
- * the names of former and new queues together.
+ * interrupted update has left, a policy that a run has ended, or a further
+ * policy that this run creates, for the names of former and new queues
+ * together.
  */
 static bool may_be_temporary(const struct lq_prune_case *about,
                              const struct lq_live_policy *policy,
                              const struct lq_step *deletion)
 {
     struct lq_arena *const arena = about->live->arena;
+    const struct lq_policy_slot slot = lq_policy_slot_of(policy->name);
 
-    if (!about->policies || lq_policy_slot_of(policy->name).index == 0) {
+    if (!about->policies || slot.kind == LQ_POLICY_DEFINED) {
         return false;
     }
     if (about->listed) {
         return lq_map_get(about->listed, lq_step_id(deletion, arena)) != NULL;
     }
-    if (!policy->is_planned || lq_name_is_policy_copy(policy->name)) {
-        return lq_name_is_policy_copy(policy->name);
+    if (slot.index >= LQ_POLICY_COPY_INDEX ||
+        lq_str_equal(policy->pattern, LQ_ENDED_PATTERN)) {
+        return true;
+    }
+    if (!policy->is_planned || slot.index == 0) {
+        return false;
     }
     const struct lq_map original = lq_policy_index(about->original, arena);
 

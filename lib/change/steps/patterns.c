@@ -4,6 +4,7 @@
 #include "core/base/text.h"
 #include "core/json/parse.h"
 #include "core/model/names.h"
+#include "core/policy/during.h"
 #include "core/policy/own_policies.h"
 #include "core/policy/pcre.h"
 
@@ -64,9 +65,18 @@ static struct queue_names find_names(const struct lq_changes *listed,
     return names;
 }
 
-static bool has_same(const json_t *a, const json_t *b, const char *key)
+/* Whether two policies exist, and differ at most in their patterns. */
+static bool has_same_settings(const json_t *a, const json_t *b)
 {
-    return json_equal(json_object_get(a, key), json_object_get(b, key));
+    static const char *const keys[] = {"definition", "priority", "apply-to",
+                                       NULL};
+
+    for (const char *const *key = keys; *key; ++key) {
+        if (!json_equal(json_object_get(a, *key), json_object_get(b, *key))) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /*
@@ -79,10 +89,7 @@ static bool is_variant(const struct queue_names *names, const json_t *goal,
     if (goal == state || json_equal(goal, state)) {
         return true;
     }
-    if (goal && state ? !has_same(goal, state, "definition") ||
-                            !has_same(goal, state, "priority") ||
-                            !has_same(goal, state, "apply-to")
-                      : !names->is_numbered) {
+    if (goal && state ? !has_same_settings(goal, state) : !names->is_numbered) {
         return false;
     }
     struct lq_arena scratch; /* a pattern takes much memory to make */
@@ -135,6 +142,10 @@ bool lq_policy_follows_queues(const struct lq_changes *listed,
     }
     if (then && !is_variant(&names, change->after, then->after)) {
         return false;
+    }
+    /* its last queue has left it before its next queue could enter */
+    if (then && lq_json_text_is(change->before, "pattern", LQ_ENDED_PATTERN)) {
+        return has_same_settings(then->before, change->before);
     }
     return (then && (then->before == change->before ||
                      json_equal(then->before, change->before))) ||

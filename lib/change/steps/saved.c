@@ -319,6 +319,11 @@ static bool is_missed(const struct lq_changes *changes,
                          arena)
             : then->id;
 
+    /* the entries no longer write a policy that has only retired queues */
+    if (now && now->retained && lq_str_equal(now->kind, "policy") &&
+        lq_policy_slot_of(now->name).kind != LQ_POLICY_DEFINED) {
+        return false;
+    }
     return !(now && (now->action != LQ_ACTION_KEEP || !then->after)) &&
            !is_same(then->before, then->after) &&
            is_same(then->before, lq_map_get(&changes->present, id));
