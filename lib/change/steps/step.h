@@ -87,9 +87,9 @@ struct lq_step {
     bool prunes;         /* it is of the deletion of what is left over */
     /* It deletes a policy that the entries needed only during a run. */
     bool is_temporary;
-    bool may_retire;     /* deletes a queue that stays if it gets a message */
-    bool takes_key;      /* binds a key that the next deletions unbind */
-    bool late;           /* of a policy that has waited for routes or queues */
+    bool may_retire; /* deletes a queue that stays if it gets a message */
+    bool takes_key;  /* binds a key that the next deletions unbind */
+    bool late;       /* of a policy that has waited for routes or queues */
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
     const char *partner;
     const struct lq_queue *replacement; /* of a deleted queue, or NULL */
