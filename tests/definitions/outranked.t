@@ -268,13 +268,23 @@ run "$lilyq" migrate --url "$url" "${managed[@]}" --no-confirm --policies --dlq-
 exits 4 'migrate does not move dead letters under a short retention'
 has "$err" "without '--dlq-retention'" 'and says how to go on'
 
+counts_a_dead_letter() {
+    api GET "queues/$vhost?disable_stats=true&enable_queue_totals=true" | grep -q '"messages":1'
+}
+
 waiting="messages that already wait in queue 'work.dlq.v2'"
 for type in classic quorum; do
     new_vhost
     { queue work "queue_type = $type" && queue idle; } >lilyq.ini
     retention=(--owner shop --policies lilyq.ini --dlq-retention)
     on_broker apply --owner shop --policies lilyq.ini
+    if [[ $type == quorum ]]; then
+        on_broker apply --dry-run "${retention[@]}" 1d
+        has "$err" "if messages already wait in queue 'work.dlq.v2', they do not get" \
+            'a count that may be outdated gives a condition'
+    fi
     pika 'channel.basic_publish("", "work.dlq.v2", "")'
+    wait_until 'the API counts the message' counts_a_dead_letter
     on_broker apply --dry-run "${retention[@]}" 1d
     like "$status $err" "^3 .*$waiting do not get the new TTL" "$type: a dry run says what a retention misses"
     hasnt "$err" "wait in queue 'idle" 'but not of an empty queue'

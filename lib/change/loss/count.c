@@ -416,7 +416,6 @@ enum lq_status lq_losses_count(struct lq_session *session,
                                .change = change,
                                .counted.item_size = sizeof(struct first_count),
                                .may_restart = true};
-    /* first, since it may wait, and the counts of losses must be recent */
     enum lq_status status =
         change->is_rechecked ? LQ_OK : lq_ttl_changes_warn(session, change);
 

@@ -201,8 +201,8 @@ const char *lq_ttl_change_effect(const struct lq_vhost_change *change,
                                  const char *queue);
 
 /*
- * ttl.c: warns of each such queue that may have messages. The session need not
- * be connected. Returns as a session does.
+ * ttl.c: warns of each such queue that may have messages, and waits for no
+ * count. The session need not be connected. Returns as a session does.
  */
 enum lq_status
 lq_ttl_changes_warn(struct lq_session *session,

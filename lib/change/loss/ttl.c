@@ -6,7 +6,6 @@
 
 #include "broker/url.h"
 #include "core/base/text.h"
-#include "messages/transfer/quorum_timing.h"
 
 const char *lq_ttl_change_effect(const struct lq_vhost_change *change,
                                  const char *queue)
@@ -61,34 +60,50 @@ static enum lq_status read_totals(const struct lq_session *session,
     return status;
 }
 
-static bool seems_empty(struct lq_queue_totals totals)
+/*
+ * Warns of the `queues` on which a change has that effect. Those without a
+ * current count share one warning, since most of them are empty.
+ */
+static void warn_of_effect(const struct lq_vhost_change *change,
+                           const struct lq_array *queues,
+                           const struct lq_map *totals, const char *effect,
+                           struct lq_diags *diags)
 {
-    return totals.messages.known && totals.messages.value == 0;
-}
+    static const char lead[] = "messages that already wait in queue ";
+    static const char condition[] = "if messages already wait in ";
+    struct lq_arena *const arena = diags->arena;
+    struct lq_few uncounted = {.count = 0};
 
-/* The same, and once more if the 0 of one of the `queues` may be outdated. */
-static enum lq_status read_recent_totals(const struct lq_session *session,
-                                         const struct lq_array *queues,
-                                         struct lq_map *out)
-{
-    enum lq_status status = read_totals(session, out);
+    for (size_t i = 0; i < queues->count; ++i) {
+        const char *const queue = lq_array_pointer(queues, i);
+        const struct lq_queue_totals has = lq_totals_of(totals, queue);
 
-    for (size_t i = 0; status == LQ_OK && i < queues->count; ++i) {
-        const struct lq_queue_totals totals =
-            lq_totals_of(out, lq_array_pointer(queues, i));
-
-        if (!totals.classic && seems_empty(totals)) {
-            status = lq_session_sleep(session, LQ_QUORUM_LAG_MILLIS);
-            return status == LQ_OK ? read_totals(session, out) : status;
+        if (!lq_str_equal(lq_ttl_change_effect(change, queue), effect)) {
+            continue;
+        }
+        if (has.messages.value > 0) {
+            lq_warning(diags, NULL, "%s'%s'%s", lead, queue, effect);
+            lq_warning_about(diags, LQ_HARM_OTHER, lead, queue, effect);
+        } else if (!has.messages.known || !has.classic) {
+            /* the 0 of a quorum queue may be 5 seconds old */
+            lq_few_add(&uncounted, lq_format(arena, "queue '%s'", queue));
         }
     }
-    return status;
+    if (uncounted.count > 0) {
+        const char *const names = lq_few_text(&uncounted, arena);
+        const char *const rest = lq_format(arena, ", they%s", effect);
+
+        lq_warning(diags, NULL, "%s%s%s", condition, names, rest);
+        lq_warning_brief(diags,
+                         (struct lq_review_brief){LQ_HARM_OTHER, condition,
+                                                  rest, .object = names});
+    }
 }
 
 enum lq_status lq_ttl_changes_warn(struct lq_session *session,
                                    const struct lq_vhost_change *change)
 {
-    static const char lead[] = "messages that already wait in queue ";
+    struct lq_map said = {.arena = change->arena}; /* a set of effects */
     const struct lq_queue_graph *const before = change->states.items;
     struct lq_array queues = {.item_size = sizeof(const char *)};
     struct lq_map totals;
@@ -103,16 +118,15 @@ enum lq_status lq_ttl_changes_warn(struct lq_session *session,
     if (queues.count == 0 || session->assumes_idle || !session->management) {
         return LQ_OK;
     }
-    const enum lq_status status = read_recent_totals(session, &queues, &totals);
+    const enum lq_status status = read_totals(session, &totals);
 
     for (size_t i = 0; status == LQ_OK && i < queues.count; ++i) {
         const char *const queue = lq_array_pointer(&queues, i);
         const char *const effect = lq_ttl_change_effect(change, queue);
 
-        if (!seems_empty(lq_totals_of(&totals, queue))) {
-            lq_warning(session->diags, NULL, "%s'%s'%s", lead, queue, effect);
-            lq_warning_about(session->diags, LQ_HARM_OTHER, lead, queue,
-                             effect);
+        if (!lq_map_get(&said, effect)) {
+            lq_map_keep(&said, effect, effect);
+            warn_of_effect(change, &queues, &totals, effect, session->diags);
         }
     }
     return status;
