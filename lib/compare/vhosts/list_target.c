@@ -128,6 +128,11 @@ static bool stays_listed(const struct line_judge *judge, const char *line)
         lq_line_set_has(&judge->abandoned, line)) {
         return true;
     }
+    /* a skipped policy may still be in the files */
+    if (job->wanted->definitions.skip_policies &&
+        lq_has_prefix(line, LQ_LINE_POLICY " ")) {
+        return true;
+    }
     if (lq_line_set_has(&judge->external, line) ||
         lq_owner_keeper(job, judge->live, line).owner) {
         lq_line_set_add(&judge->target->released, line);
