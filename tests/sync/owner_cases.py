@@ -649,6 +649,9 @@ def refuses_to_overwrite_the_policy_of_another_owner(test):
     said = lilyq(test, clash, "apply", "--policies", owner=None, status=4).stderr
     assert "owner 'post'" in said and "--expect" not in said, said
     assert broker.api("GET", f"definitions/{test.vhost.name}") == before
+    # a run that skips the policy does not make it a shared one
+    lilyq(test, clash, "apply", "--no-policies")
+    assert "owner 'post' lists" in lilyq(test, clash, "apply", "--policies", status=4).stderr
     deploy(test, with_dlx("jobs", "jobs-DLX"))
     test.fill([2], key="jobs")
     for name in ("jobs", "mail"):
@@ -665,10 +668,12 @@ def changes_a_shared_policy(test):
     deploy(test, sharing("jobs", narrow))
     deploy(test, sharing("mail", narrow, 5), owner="post")
     deploy(test, sharing("jobs", "^(mail|jobs)"))
-    # a queue of each owner would lose the policy, so the revert takes the manual's steps
-    deploy(test, sharing("jobs", narrow), status=4)
-    deploy(test, definitions(queue("jobs"), queue("jobs.log"), lilyq_forget=["bound"]))
-    deploy(test, sharing("mail", narrow), owner="post")
+    warning = re.compile("queue .mail.log. of owner .post. would lose the shared policy .bound.")
+    for command in ("apply --policies", "sync", "sync -o markdown", "sync -o json"):
+        result = lilyq(test, sharing("jobs", narrow), *command.split(), "--dry-run", status=3)
+        assert warning.search(words(result.stdout if "sync" in command else result.stderr)), result
+    assert "would lose" not in lilyq(test, sharing("jobs", narrow), "apply", "--no-policies").stderr
+    assert "would lose" not in words(lilyq(test, sharing("jobs", narrow), "diff", status=3).stdout)
     deploy(test, sharing("jobs", narrow))
     own = {**policy("jobs-bound", "^jobs$", max_length=7), "priority": 2}
     deploy(test, definitions(queue("jobs"), queue("jobs.log"), policies=[own]))

@@ -1,6 +1,7 @@
 #include "change/loss/neighbour_limits.h"
 
 #include "compare/findings/neighbours.h"
+#include "compare/findings/overwrites.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/routing/worker.h"
@@ -101,9 +102,11 @@ void lq_warn_neighbour_limits(const struct lq_vhost_change *change,
     const struct lq_queue_graph *const before = change->states.items;
     const struct lq_queue_graph *const after =
         &before[change->states.count - 1];
-    const struct lq_map others = lq_neighbour_queues(
-        change->plan ? change->plan : &no_plan, after->live);
+    const struct lq_topology *const plan =
+        change->plan ? change->plan : &no_plan;
+    const struct lq_map others = lq_neighbour_queues(plan, after->live);
 
+    lq_warn_shared_policies(plan, before->live, after->live, diags);
     for (size_t i = 0; i < before->count; ++i) {
         const char *const name = before->nodes[i].queue->name;
         struct limit_range old[LIMIT_COUNT];

@@ -10,7 +10,15 @@
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 
-/* One call of lq_refused_overwrites(). */
+/* The objects of one other owner that lose one policy. */
+struct policy_loss {
+    const char *policy;
+    const char *owner;
+    bool is_shared;        /* the run's owner lists the policy too */
+    struct lq_few objects; /* "queue 'a'" */
+};
+
+/* One call of find_losses(). */
 struct overwrite_search {
     const struct lq_topology *whole; /* the plan, whatever '--only' selects */
     const char *owner;               /* of the plan, or NULL */
@@ -20,7 +28,8 @@ struct overwrite_search {
     struct lq_policies after; /* with all planned policies */
     struct lq_map listed;     /* another owner, by overwritten policy */
     struct lq_map others;     /* of lq_neighbour_queues() */
-    struct lq_map reasons;    /* the result */
+    struct lq_array losses;   /* the result: struct policy_loss */
+    struct lq_arena *arena;
 };
 
 /* The text of a key of a policy's definition, or NULL. */
@@ -80,7 +89,7 @@ static bool keeps(const struct overwrite_search *search,
     }
     /* a lower priority has made the tie, which the policy may lose */
     const struct lq_array tied = lq_policies_first_possible(
-        &later->policies, target, name, SIZE_MAX, search->reasons.arena);
+        &later->policies, target, name, SIZE_MAX, search->arena);
     const struct lq_live_policy *const edit = lq_policy_named(later, old->name);
 
     return edit && edit->priority >= old->priority &&
@@ -110,7 +119,7 @@ static const char *find_owner(const struct overwrite_search *search,
     if (!search->owner && is_of_files(search, kind, name)) {
         return NULL;
     }
-    /* if two owners list both, neither could otherwise make the change */
+    /* an owner may take its own objects out of a shared policy */
     if (is_shared && lq_owner_lists(live, search->owner, kind, name)) {
         return NULL;
     }
@@ -130,10 +139,33 @@ static const char *find_owner(const struct overwrite_search *search,
     return NULL;
 }
 
+/* Finds or adds the loss of a policy by an owner. NULL: out of memory. */
+static struct policy_loss *loss_of(struct overwrite_search *search,
+                                   const char *policy, const char *owner)
+{
+    struct policy_loss *loss = NULL;
+
+    for (size_t i = 0; i < search->losses.count; ++i) {
+        loss = lq_array_at(&search->losses, i);
+        if (lq_str_equal(loss->policy, policy) &&
+            lq_str_equal(loss->owner, owner)) {
+            return loss;
+        }
+    }
+    loss = lq_array_push(&search->losses, search->arena);
+    if (loss) {
+        loss->policy = policy;
+        loss->owner = owner;
+        loss->is_shared = lq_owner_lists(search->before.live, search->owner,
+                                         LQ_LINE_POLICY, policy);
+    }
+    return loss;
+}
+
 static void check_object(struct overwrite_search *search, enum lq_target target,
                          const char *kind, const char *name)
 {
-    struct lq_arena *const arena = search->reasons.arena;
+    struct lq_arena *const arena = search->arena;
     const struct lq_array possible = lq_policies_first_possible(
         &search->before.policies, target, name, SIZE_MAX, arena);
 
@@ -142,33 +174,36 @@ static void check_object(struct overwrite_search *search, enum lq_target target,
 
         /* a further policy of the plan may outrank `old`, or stand in for it */
         if (!old || !lq_map_get(&search->listed, old->name) ||
-            lq_map_get(&search->reasons, old->name) ||
             !lq_policy_has_key_for(old, target) ||
             keeps(search, &search->overwritten, target, name, old) ||
             keeps(search, &search->after, target, name, old)) {
             continue;
         }
         const char *const owner = find_owner(search, old->name, kind, name);
+        struct policy_loss *const loss =
+            owner ? loss_of(search, old->name, owner) : NULL;
 
-        if (owner) {
-            lq_map_keep(&search->reasons, old->name,
-                        lq_format(arena,
-                                  "owner '%s' lists a policy of that name, "
-                                  "which %s '%s' would lose",
-                                  lq_shown(arena, owner), kind,
-                                  lq_shown(arena, name)));
+        if (loss) {
+            lq_few_add(&loss->objects, lq_format(arena, "%s '%s'", kind, name));
         }
     }
 }
 
-struct lq_map lq_refused_overwrites(const struct lq_topology *plan,
-                                    const struct lq_live *live,
-                                    struct lq_arena *arena)
+/*
+ * Lists the struct policy_loss of a plan. `left` is the state that the run
+ * leaves; NULL stands for `live` with all policies of the plan.
+ */
+static struct lq_array find_losses(const struct lq_topology *plan,
+                                   const struct lq_live *live,
+                                   const struct lq_live *left,
+                                   struct lq_arena *arena)
 {
     struct overwrite_search search = {.whole = lq_whole(plan),
                                       .owner = lq_whole(plan)->owner,
                                       .listed.arena = arena,
-                                      .reasons.arena = arena};
+                                      .losses.item_size =
+                                          sizeof(struct policy_loss),
+                                      .arena = arena};
     struct lq_array writes = {.item_size = sizeof(struct lq_policy)};
     const struct lq_map index = lq_policy_index(live, arena);
 
@@ -187,17 +222,19 @@ struct lq_map lq_refused_overwrites(const struct lq_topology *plan,
         }
     }
     if (writes.count == 0) {
-        return search.reasons;
+        return search.losses;
     }
     const struct lq_live overwritten =
         lq_live_with_policies(live, writes.items, writes.count, arena);
     const struct lq_live after =
-        lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
+        left ? *left
+             : lq_live_with_policies(live, plan->policies, plan->policy_count,
+                                     arena);
 
     if (lq_policies_init(&search.before, live, arena) != LQ_OK ||
         lq_policies_init(&search.overwritten, &overwritten, arena) != LQ_OK ||
         lq_policies_init(&search.after, &after, arena) != LQ_OK) {
-        return search.reasons;
+        return search.losses;
     }
     search.others = lq_neighbour_queues(plan, live);
     for (size_t i = 0; i < live->queues.count; ++i) {
@@ -210,5 +247,52 @@ struct lq_map lq_refused_overwrites(const struct lq_topology *plan,
         check_object(&search, LQ_TARGET_EXCHANGE, LQ_LINE_EXCHANGE,
                      lq_live_exchange_at(live, i)->name);
     }
-    return search.reasons;
+    return search.losses;
+}
+
+struct lq_map lq_refused_overwrites(const struct lq_topology *plan,
+                                    const struct lq_live *live,
+                                    struct lq_arena *arena)
+{
+    const struct lq_array losses = find_losses(plan, live, NULL, arena);
+    struct lq_map reasons = {.arena = arena};
+
+    for (size_t i = 0; i < losses.count; ++i) {
+        const struct policy_loss *const loss = lq_array_at(&losses, i);
+
+        if (!loss->is_shared) {
+            lq_map_keep(&reasons, loss->policy,
+                        lq_format(arena,
+                                  "owner '%s' lists a policy of that name, "
+                                  "which %s would lose",
+                                  lq_shown(arena, loss->owner),
+                                  lq_shown(arena, loss->objects.texts[0])));
+        }
+    }
+    return reasons;
+}
+
+void lq_warn_shared_policies(const struct lq_topology *plan,
+                             const struct lq_live *live,
+                             const struct lq_live *left, struct lq_diags *diags)
+{
+    struct lq_arena *const arena = diags->arena;
+    const struct lq_array losses = find_losses(plan, live, left, arena);
+
+    for (size_t i = 0; i < losses.count; ++i) {
+        const struct policy_loss *const loss = lq_array_at(&losses, i);
+
+        if (!loss->is_shared) {
+            continue;
+        }
+        const char *const objects = lq_few_text(&loss->objects, arena);
+        const char *const rest =
+            lq_format(arena, " of owner '%s' would lose the shared policy '%s'",
+                      loss->owner, loss->policy);
+
+        lq_warning(diags, NULL, "%s%s; if that is not meant, " LQ_RENAME_POLICY,
+                   objects, rest);
+        lq_warning_brief(diags, (struct lq_review_brief){LQ_HARM_LOSS, "", rest,
+                                                         .object = objects});
+    }
 }

@@ -3,6 +3,7 @@
 
 #include "compare/findings/overwrites.h"
 #include "core/base/text.h"
+#include "core/policy/transition.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 
@@ -114,7 +115,7 @@ static void add_list(struct lq_live *live, const char *owner, const char *lines)
 
 static void refuses_to_take_a_policy_from_another_owner(void **state)
 {
-    /* SHARED: 'shop' lists policy 'p' too */
+    /* SHARED: 'shop' lists policy 'p' too, and so only gets a warning */
     enum run { NEW, SHARED, NO_OWNER };
     static const struct {
         const char *broker;
@@ -177,8 +178,17 @@ static void refuses_to_take_a_policy_from_another_owner(void **state)
                  "queue theirs,queue both,exchange events,policy p");
         const struct lq_map refused =
             lq_refused_overwrites(&files, &live, arena);
+        const struct lq_live left =
+            lq_live_with_policies(&live, policies, files.policy_count, arena);
+        const bool warns = rows[i].run == SHARED;
+        struct lq_diags diags;
 
-        expect(i, lq_map_get(&refused, policies->name), rows[i].reason);
+        lq_diags_init(&diags, arena);
+        lq_warn_shared_policies(&files, &live, &left, &diags);
+        expect(i, lq_map_get(&refused, policies->name),
+               warns ? NULL : rows[i].reason);
+        expect(i, diags.items.count > 0 ? lq_diags_at(&diags, 0)->text : NULL,
+               warns ? rows[i].reason : NULL);
     }
 }
 
