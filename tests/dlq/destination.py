@@ -62,7 +62,6 @@ def counts_the_retries_of_an_entry(shop):
         cwd=shop.directory))["permissions"][0]
     says = "up to 3 more messages by dead-lettering, so it has room for 7 messages, not for 8"
     shop.run(f"{REPLAY} --dlq {DLQ}", 4, says)
-    shop.vhost.await_no_locks()  # the broker frees a lock late, and export does not wait
     shop.run("dlq export jobs --output-file export")
     shop.run("dlq restore --yes --dlq jobs export", 4, says)
     shop.restrict(**{access: operator[access] for access in ("configure", "write", "read")})

@@ -9,7 +9,7 @@ import time
 
 import pika
 
-from harness import broker
+from harness import broker, relay
 from harness.shop import API, BOTH, run_cases, validate
 
 FEW = 30  # messages
@@ -115,6 +115,23 @@ def an_export_beside_a_reader_fails(shop):
     broker.disconnect(holder)
 
 
+def an_export_waits_for_a_lock_that_is_freed_late(shop):
+    def free_at_the_second_try(data):
+        if b"lilyq.lock.dead" in data:
+            tries.append(data)
+            if len(tries) > 1 and holder.is_open:
+                holder.queue_delete("lilyq.lock.dead")
+                broker.disconnect(holder)
+
+    shop.put(3)
+    tries, holder = [], shop.vhost.connect()
+    holder.queue_declare("lilyq.lock.dead", exclusive=True)
+    with relay.Relay(broker.setting("PORT"), relay.Watch, free_at_the_second_try) as proxy:
+        url = f"amqp://{shop.user}@{broker.HOST}:{proxy.port}/{shop.vhost.name}"
+        assert len(shop.run(f"dlq export --dlq dead --url {url}").splitlines()) == len("abc")
+    assert not holder.is_open
+
+
 def an_idle_consumer_hides_nothing(shop):
     for kind in "classic", "quorum":
         (shop.directory / "lilyq.ini").write_text(ENTRY.format(kind=kind))
@@ -160,6 +177,7 @@ CASES = {
     the_library_fails_a_scan_that_is_refused: API,
     the_library_fails_a_scan_beside_a_reader: API,
     an_export_beside_a_reader_fails: BOTH,
+    an_export_waits_for_a_lock_that_is_freed_late: BOTH,
     an_idle_consumer_hides_nothing: BOTH,
     a_busy_consumer_fails_an_export: BOTH,
 }

@@ -103,7 +103,7 @@ static enum lq_status open_queue(struct lq_look *look, bool *busy)
     struct lq_session *const session = &look->session;
     struct lq_holders others = {.queue = &look->queue,
                                 .unacked = look->unacked};
-    enum lq_status status = lq_session_try_lock(
+    enum lq_status status = lq_session_await_lock(
         session, look->logical->dead_letter_queue, "somebody who looks", busy);
 
     if (status == LQ_OK) {

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define HEARTBEAT_SECONDS 10
-#define LOCK_MILLIS 1000 /* for the broker to free a killed process's lock */
+#define LOCK_MILLIS 1000 /* for the broker to free an ended run's lock */
 #define LOCK_PAUSE_MILLIS 100
 
 bool lq_session_is_cancelled(const struct lq_session *session)
@@ -341,23 +341,33 @@ enum lq_status lq_session_refuse_locked(struct lq_session *session,
                              queue, name);
 }
 
-enum lq_status lq_session_lock_all(struct lq_session *session,
-                                   const struct lq_locks *locks, size_t *taken)
+/* As take_locks(), but waits briefly for each lock that another run has. */
+static enum lq_status await_locks(struct lq_session *session,
+                                  const struct lq_locks *locks, size_t *taken,
+                                  struct lq_answer *answer)
 {
-    struct lq_answer answer = {.kind = LQ_DONE};
-    enum lq_status status = *taken < locks->count
-                                ? take_locks(session, locks, taken, &answer)
-                                : LQ_OK;
+    enum lq_status status = take_locks(session, locks, taken, answer);
     uint64_t until = lq_now_millis() + LOCK_MILLIS;
 
-    while (status == LQ_OK && answer.code == AMQP_RESOURCE_LOCKED &&
+    while (status == LQ_OK && answer->code == AMQP_RESOURCE_LOCKED &&
            lq_now_millis() < until && !lq_session_is_cancelled(session)) {
         const size_t before = *taken;
 
         lq_sleep(LOCK_PAUSE_MILLIS);
-        status = take_locks(session, locks, taken, &answer);
+        status = take_locks(session, locks, taken, answer);
         until = *taken > before ? lq_now_millis() + LOCK_MILLIS : until;
     }
+    return status;
+}
+
+enum lq_status lq_session_lock_all(struct lq_session *session,
+                                   const struct lq_locks *locks, size_t *taken)
+{
+    struct lq_answer answer = {.kind = LQ_DONE};
+    const enum lq_status status =
+        *taken < locks->count ? await_locks(session, locks, taken, &answer)
+                              : LQ_OK;
+
     if (status != LQ_OK || answer.kind == LQ_DONE) {
         return status;
     }
@@ -390,6 +400,19 @@ enum lq_status lq_session_try_lock(struct lq_session *session,
     struct lq_answer answer;
     size_t taken = 0;
     const enum lq_status status = take_locks(
+        session, &(struct lq_locks){&queue, 1, holder}, &taken, &answer);
+
+    *busy = status == LQ_OK && answer.code == AMQP_RESOURCE_LOCKED;
+    return status;
+}
+
+enum lq_status lq_session_await_lock(struct lq_session *session,
+                                     const char *queue, const char *holder,
+                                     bool *busy)
+{
+    struct lq_answer answer;
+    size_t taken = 0;
+    const enum lq_status status = await_locks(
         session, &(struct lq_locks){&queue, 1, holder}, &taken, &answer);
 
     *busy = status == LQ_OK && answer.code == AMQP_RESOURCE_LOCKED;

@@ -160,6 +160,14 @@ enum lq_status lq_session_try_lock(struct lq_session *session,
                                    bool *busy) LQ_CHECK;
 
 /*
+ * The same, but waits as briefly as lq_session_lock(): the broker frees a lock
+ * some time after the disconnect.
+ */
+enum lq_status lq_session_await_lock(struct lq_session *session,
+                                     const char *queue, const char *holder,
+                                     bool *busy) LQ_CHECK;
+
+/*
  * Proves that the management API is this broker's, for a run that may write
  * without holding a lock. If connecting has not proven it, this holds the lock
  * of `queue` for a moment, or warns that it cannot.
