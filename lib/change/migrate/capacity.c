@@ -7,6 +7,8 @@
 #include "core/base/text.h"
 #include "core/policy/risk.h"
 #include "core/policy/transition.h"
+#include "core/routing/follow.h"
+#include "core/routing/keys.h"
 
 #include <inttypes.h>
 
@@ -844,6 +846,101 @@ static void check_ties(const struct lq_flows *flows,
     }
 }
 
+/* Whether the dead letters of `holder` reach a queue under these settings. */
+static bool routes_dead_letters(const struct lq_queue_graph *graph,
+                                const struct lq_queue_node *holder,
+                                const struct lq_queue_facts *facts)
+{
+    const char *const exchange =
+        lq_setting_of(facts, "x-dead-letter-exchange").text;
+    const char *const key =
+        lq_setting_of(facts, "x-dead-letter-routing-key").text;
+
+    if (!exchange || key) {
+        return exchange && lq_is_routed(graph, exchange, LQ_EXACT_KEY(key));
+    }
+    const struct lq_array keys = lq_queue_keys(graph, holder);
+    const struct lq_routing_key *const all = keys.items;
+    bool is_routed = true;
+
+    for (size_t i = 0; is_routed && i < keys.count; ++i) {
+        is_routed = lq_is_routed(graph, exchange, all[i]);
+    }
+    return is_routed;
+}
+
+/* Whether a TTL may delete the messages that return, whoever wins a tie. */
+static bool may_expire_on_return(const struct lq_flows *flows,
+                                 const struct demand *demand)
+{
+    const struct lq_queue *const queue = demand->target->planned;
+    const struct lq_policies *const policies = &flows->migration->future;
+    const struct lq_queue_node *holder =
+        lq_graph_node(&flows->graph, queue->name);
+    struct lq_queue_facts facts = lq_facts_of_planned(queue, policies);
+    struct lq_winners winners =
+        lq_winners_of(policies, facts.target, queue->name, flows->arena);
+
+    /* the queue that has the bindings shows the keys of the messages */
+    if (!holder || !holder->bindings) {
+        holder = lq_graph_node(&flows->graph,
+                               demand->target->item->live[LQ_TEMPORARY]->name);
+    }
+    do {
+        if (lq_limits_of(&facts).ttl_millis <=
+                flows->run_millis + demand->backlog.messages &&
+            !routes_dead_letters(&flows->graph, holder, &facts)) {
+            return true;
+        }
+    } while (lq_has_open_tie(&facts.in_force) &&
+             lq_winners_next(&winners, &facts.in_force));
+    return false;
+}
+
+/*
+ * Warns of what a queue drops when a resumed run empties its temporary queue.
+ * A refusal would leave those messages out of service.
+ */
+static void warn_of_resuming(const struct lq_flows *flows,
+                             const struct demand *demand,
+                             struct lq_diags *diags)
+{
+    const struct lq_replaced *const item = demand->target->item;
+    const struct lq_queue_limits *const limits = &demand->after;
+    const struct amount *const backlog = &demand->backlog;
+    const char *losses[2] = {NULL, NULL};
+
+    if (!item || !item->live[LQ_TEMPORARY] || item->renames || item->is_live ||
+        item->live[LQ_TEMPORARY]->messages == 0) {
+        return;
+    }
+    if (limits->drops_head && (backlog->messages > limits->messages ||
+                               backlog->bytes > limits->bytes)) {
+        losses[0] = lq_format(
+            diags->arena,
+            " will drop its oldest messages, since it exceeds its limit of %s "
+            "with those of its temporary queue: raise the limit first to keep "
+            "them",
+            backlog->messages > limits->messages
+                ? lq_counted(diags->arena, limits->messages, "message")
+                : lq_counted(diags->arena, limits->bytes, "byte"));
+    }
+    /* with an old queue, check_ttl() and check_outage() judge the TTL */
+    if (!lq_old_queue(item) && may_expire_on_return(flows, demand)) {
+        losses[1] = " may lose the messages of its temporary queue to a short "
+                    "TTL, for lack of a dead-letter route: raise the TTL or "
+                    "add a route first to keep them";
+    }
+    for (size_t i = 0; i < LQ_COUNT_OF(losses); ++i) {
+        if (losses[i]) {
+            lq_warning(diags, demand->target->planned->place, "queue '%s'%s",
+                       demand->name, losses[i]);
+            lq_warning_about(diags, LQ_HARM_LOSS, "queue ", demand->name,
+                             losses[i]);
+        }
+    }
+}
+
 static void check_target(const struct lq_flows *flows,
                          const struct dlx_target *target,
                          struct lq_diags *diags)
@@ -870,6 +967,7 @@ static void check_target(const struct lq_flows *flows,
     }
     if (diags->error_count == errors) {
         check_ties(flows, &demand, diags);
+        warn_of_resuming(flows, &demand, diags);
     }
 }
 

@@ -282,6 +282,56 @@ static void checks_the_new_queue_under_the_loser_of_a_tie(void **state)
     assert_non_null(strstr(check(&scene), "max-length-bytes deletes"));
 }
 
+static void warns_of_what_a_resumed_run_drops(void **state)
+{
+    static const struct {
+        const char *policy;
+        bool is_missing; /* "jobs"; its temporary queue has 10 messages too */
+        const char *warning;
+    } rows[] = {
+        {"max-length=19", false, "its limit of 19 messages"},
+        {"max-length=20", false, NULL},
+        {"max-length-bytes=99", false, "its limit of 99 bytes"},
+        {"max-length=19 overflow=reject-publish", false, NULL},
+        {"message-ttl=3000", true, "to a short TTL"},
+        {"message-ttl=3000", false, "to a short TTL"},
+        {"message-ttl=3600000", true, NULL},
+        {"dead-letter-exchange=amq.fanout message-ttl=3000", true,
+         "to a short TTL"},
+        {"dead-letter-exchange=amq.direct dead-letter-routing-key=b "
+         "message-ttl=3000",
+         true, NULL},
+    };
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        struct scene scene;
+
+        open_scene(&scene, *state, "", "");
+        struct lq_live_queue temporary = *lq_live_queue(&scene.live, "jobs");
+
+        temporary.name = "jobs.lilyq-migrate";
+        temporary.bytes = 100;
+        if (rows[i].is_missing) {
+            struct lq_topology rest = scene.plan;
+
+            rest.queues = &scene.queues[WAIT];
+            rest.bindings = &bindings[WAIT];
+            rest.queue_count = rest.binding_count = 1;
+            assert_int_equal(
+                lq_live_of(&rest, &scene.fixture->arena, &scene.live), LQ_OK);
+            scene.live.parts = ~0U;
+        }
+        assert_int_equal(lq_live_add_queue(&scene.live, &temporary), LQ_OK);
+        add_policy(&scene.live, "limit ^jobs$", 0, rows[i].policy);
+        const char *const said = check(&scene);
+
+        if (rows[i].warning ? !strstr(said, rows[i].warning)
+                            : strstr(said, "to keep them") != NULL) {
+            fail_msg("row %zu: %s", i, said);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -292,6 +342,7 @@ int main(void)
         TEST(refuses_an_expiry_that_a_delay_outlasts),
         TEST(refuses_while_dead_letters_may_come_by_name),
         TEST(gives_a_delay_queues_policy_to_its_temporary_queue),
+        TEST(warns_of_what_a_resumed_run_drops),
         TEST(names_only_the_keys_that_lapse),
         TEST(refuses_a_file_with_a_temporary_queue),
     };
