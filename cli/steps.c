@@ -179,6 +179,7 @@ static const char *aftermath(const struct invocation *invocation)
 {
     const char *const command = invocation->command->name;
     const char *const rollback = info_text(invocation, LILYQ_INFO_ROLLBACK);
+    const bool rolled_back = info_count(invocation, LILYQ_INFO_ROLLED_BACK) > 0;
 
     if (!rollback) {
         return interrupt_came()
@@ -194,11 +195,15 @@ static const char *aftermath(const struct invocation *invocation)
                          command);
     }
     if (info_count(invocation, LILYQ_INFO_NO_CONSUMER_COUNT) > 0) {
-        return "the rest was rolled back, but consumers have not returned: "
-               "restart their application";
+        return lq_format(
+            invocation->arena,
+            "%sconsumers have not returned: restart their application",
+            rolled_back ? "the rest was rolled back, but " : "");
     }
     if (lq_str_equal(rollback, "complete")) {
-        return "the rest was rolled back, and every queue is in service";
+        return rolled_back
+                   ? "the rest was rolled back, and every queue is in service"
+                   : "every queue is in service";
     }
     return lq_format(
         invocation->arena,

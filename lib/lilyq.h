@@ -407,6 +407,11 @@ enum lilyq_info {
     LILYQ_INFO_LINT_UNCHECKED,
     /* Number, after lilyq_dlq_list(): scanned messages of unknown age. */
     LILYQ_INFO_UNDATED_SCAN_COUNT,
+    /*
+     * Number, with LILYQ_INFO_ROLLBACK: 1 if the run had taken steps, and a
+     * queue or exchange keeps its former settings; 0 if nothing was undone.
+     */
+    LILYQ_INFO_ROLLED_BACK,
 };
 
 /* A command of the program that ends drift. The run owns it. */

@@ -104,6 +104,8 @@ def finds_a_purge_of_the_temporary_queue(test):
                           MOMENTS["first deletion"],
                           lambda: test.vhost.channel.queue_purge(TEMPORARY), status=5)
     assert "lacks 30 of 30 messages" in result.stderr, result
+    assert not re.search("roll(ed|ing) back", result.stderr), result
+    assert result.last_line.endswith("; every queue is in service"), result
     restore(test, result)
     assert test.take() == list(range(30))
 

@@ -693,7 +693,6 @@ void lq_roll_back(struct lq_rollback *rollback)
 
     attempts.hooks.stop = NULL;
     attempts.hooks.progress = NULL;
-    lq_hooks_notice(&attempts.hooks, "cannot finish; rolling back");
     lq_session_close(rollback->failed);
     try_urls_from(&attempts, 0);
     /* a node that shuts down ends its API first, and still takes connections */

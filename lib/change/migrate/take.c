@@ -11,6 +11,7 @@
 #include "change/steps/leader.h"
 #include "change/steps/private_copy.h"
 #include "core/base/clock.h"
+#include "core/base/hooks.h"
 #include "messages/transfer/members.h"
 #include "messages/transfer/poll.h"
 
@@ -254,6 +255,30 @@ static enum lq_status read_result(const struct lq_migrate_job *job)
                : status;
 }
 
+/*
+ * Whether a rollback undoes anything, by the outcomes as they are known now.
+ * Once an object is deleted, the rollback finishes its replacement instead.
+ */
+static bool undoes_steps(const struct lq_migrate_job *job,
+                         const struct lq_execution *execution)
+{
+    bool has_former = false;
+
+    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
+        const struct lq_replaced *const item =
+            lq_array_pointer(&job->migration.replaced, i);
+
+        has_former |= item->outcome == LQ_STILL_FORMER;
+    }
+    for (size_t i = 0; i < job->exchanges.items.count; ++i) {
+        const struct lq_exchange_change *const change =
+            lq_array_pointer(&job->exchanges.items, i);
+
+        has_former |= change->outcome == LQ_STILL_FORMER;
+    }
+    return has_former && execution->done > 0;
+}
+
 static void roll_back(struct lq_migrate_job *job,
                       const struct lq_execution *execution,
                       struct lq_change_plan *plan)
@@ -293,6 +318,10 @@ static void roll_back(struct lq_migrate_job *job,
             lq_sleep(lq_millis_until(item->saved_at));
         }
     }
+    lq_hooks_notice(job->session->hooks,
+                    undoes_steps(job, execution)
+                        ? "cannot finish; rolling back"
+                        : "making sure that every queue is in service");
     lq_roll_back(&rollback);
     end_hold(job, &rollback.hold);
     if (!lq_exchanges_are_bound(&job->exchanges)) {
@@ -301,6 +330,7 @@ static void roll_back(struct lq_migrate_job *job,
                  "keep its publishers stopped until the next run has "
                  "restored them");
     }
+    plan->rolled_back = undoes_steps(job, execution);
     plan->deserted = rollback.deserted;
     plan->locked_out = rollback.locked_out;
     plan->report.moved += rollback.moved;

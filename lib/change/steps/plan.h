@@ -82,6 +82,7 @@ struct lq_change_plan {
     bool passes_if_idle;      /* LILYQ_INFO_PASSES_IF_IDLE */
     size_t deserted;          /* then LILYQ_INFO_NO_CONSUMER_COUNT */
     size_t locked_out;        /* then LILYQ_INFO_LOCKED_OUT_COUNT */
+    bool rolled_back;         /* then LILYQ_INFO_ROLLED_BACK */
     bool compared;            /* sync has compared the broker as it leaves it */
     size_t drift;             /* then LILYQ_INFO_DRIFT_COUNT */
     struct lq_buffer deleted; /* LILYQ_INFO_DELETED */

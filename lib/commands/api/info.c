@@ -109,6 +109,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
         return text(run->command_lines);
     case LILYQ_INFO_ROLLBACK:
         return text(run->steps.rollback);
+    case LILYQ_INFO_ROLLED_BACK:
+        return number(run->steps.rollback, run->steps.rolled_back);
     case LILYQ_INFO_LOCKED_OUT_COUNT:
         return number(run->steps.rollback, run->steps.locked_out);
     case LILYQ_INFO_DELETIONS:
