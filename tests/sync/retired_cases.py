@@ -358,7 +358,24 @@ def finds_no_drift_while_a_retry_waits_in_a_shared_queue(test):
     assert not keys_of(test, "audit") and take(test, "audit") == [1]
 
 
+def calls_no_queue_retired_before_a_sync(test, edit):
+    deploy(test, ENTRIES)
+    test.fill([1], key="audit")
+    test.fill([2], "", "audit.dlq.v2")
+    keys = {"renamed_from": "audit"} if edit == "renamed_from" else {}
+    edited = JOBS_ENTRY + ("" if edit == "removed" else entry("log", routing_key="audit", **keys))
+    diff = lilyq(test, edited, "diff", "-v", status=3)
+    assert "dlq discard" not in diff.stderr and ": retired" not in diff.stdout, (diff.stdout, diff)
+    deploy(test, edited, *re.findall(r"--rename|audit=log", diff.stderr))
+    if edit == "removed":
+        assert "--dlq audit.dlq.v2" in lilyq(test, edited, "diff").stderr
+    else:
+        assert (take(test, "log"), take(test, "log.dlq.v2")) == ([1], [2])
+
+
 CASES = [
+    *((calls_no_queue_retired_before_a_sync, edit)
+      for edit in ("renamed", "renamed_from", "removed")),
     (sets_no_policy_in_a_run_that_a_lock_refuses,),
     (finds_no_drift_while_a_retry_waits_in_a_shared_queue,),
     (keeps_the_retries_of_a_consumer, "shared", "shop"),

@@ -6,7 +6,6 @@
 #include "change/prune/renamed.h"
 #include "change/prune/unwanted.h"
 #include "change/steps/temporary.h"
-#include "commands/diff/forecast.h"
 #include "commands/diff/renames.h"
 #include "compare/findings/advice.h"
 #include "compare/findings/chosen.h"
@@ -312,6 +311,11 @@ static struct lq_forecast ask_sync(const struct adviser *it,
         !lq_advice_has_prune(it->diff, false) &&
         !(advice->policies && (it->work.menders & LILYQ_MENDS_MIGRATE))) {
         return (struct lq_forecast){.passes = true};
+    }
+    /* the comparison has planned the same sync */
+    if (advice->forecast.is_certain && !part->whole && !it->resumes &&
+        !(it->work.flags & FLAG_OWNS_VHOST)) {
+        return advice->forecast;
     }
     return lq_forecast_offline(
         (struct lq_prune_case){

@@ -2,6 +2,7 @@
 #ifndef LQ_DIFF_ADVISE_H
 #define LQ_DIFF_ADVISE_H
 
+#include "commands/diff/forecast.h"
 #include "compare/vhosts/wanted.h"
 #include "output/diff.h"
 
@@ -18,12 +19,13 @@ struct lq_work {
 
 /* What the advice depends on, and where it goes. */
 struct lq_advice {
-    /* These five change with each virtual host. */
+    /* These six change with each virtual host. */
     const struct lq_vhost *vhost;
     const struct lq_live *live;       /* NULL: only AMQP, or `before` */
     const struct lq_topology *before; /* an earlier plan, or NULL */
     bool is_missing;                  /* the broker lacks the virtual host */
     bool owns_vhost;
+    struct lq_forecast forecast; /* of the whole plan; or all zero */
     bool is_whole_file;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
     struct lq_map accepting;   /* see lq_accepting_entries() */

@@ -37,6 +37,7 @@ struct vhost_diff {
     struct lq_diags *diags;
     struct lq_live live; /* has no arena unless the source shows one */
     struct lq_diff_document drift;
+    struct lq_forecast forecast; /* of note_retained(); or all zero */
 };
 
 /* Compares a reverted rename like any other. A sync has done that itself. */
@@ -65,6 +66,40 @@ static enum lq_status split_neighbours(struct vhost_diff *job)
     lq_diff_remove(&drift->diff, LQ_VERDICT_NEIGHBOUR, &drift->neighbours,
                    arena);
     return lq_diff_order(job->whole, arena, &drift->diff);
+}
+
+/*
+ * Plans the deletions of what has left the owner's files, after the renames
+ * that diff advises, and makes notes of what stays. A count that may be stale
+ * makes no drift of a retired queue.
+ */
+static enum lq_status note_retained(struct vhost_diff *job)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    struct lq_diff *const diff = &job->drift.diff;
+    bool has_left = false;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        has_left |= lq_diff_at(diff, i)->is_listed;
+    }
+    if (!has_left) {
+        return LQ_OK;
+    }
+    const struct lq_array renames =
+        lq_suggest_renames(&job->drift, &job->live, arena);
+    const struct lq_prune_case about = {
+        .plan = job->whole,
+        .live = &job->live,
+        .policies = job->request->source->policies,
+        .moved = lq_moved_routes(job->whole, &job->live, diff, NULL),
+        .accepting = *job->accepting,
+        .owns_vhost = job->owns_vhost,
+        .predicts = true};
+
+    job->forecast = lq_forecast_offline(about, job->whole,
+                                        renames.count > 0 ? &renames : NULL);
+    lq_diff_note_retained(&about, &job->forecast, diff);
+    return lq_arena_status(job->live.arena, lq_arena_status(arena, LQ_OK));
 }
 
 /* Compares with `live`, from whichever source. */
@@ -423,10 +458,8 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
         status = check_compared(job);
     }
     status = status == LQ_OK ? split_neighbours(job) : status;
-    return status == LQ_OK && job->live.lists.count > 0
-               ? lq_diff_note_retained(job->vhost, &job->live, job->owns_vhost,
-                                       &drift->diff)
-               : status;
+    return status == LQ_OK && job->live.lists.count > 0 ? note_retained(job)
+                                                        : status;
 }
 
 /* Keeps the findings that the user asks about, and advises on them. */
@@ -436,6 +469,7 @@ static void advise_vhost(struct vhost_diff *job, struct lq_advice *advice)
     advice->vhost = job->vhost;
     advice->live = job->live.arena ? &job->live : NULL;
     advice->owns_vhost = job->owns_vhost;
+    advice->forecast = job->forecast;
     lq_advise_diff(advice, &job->drift);
     if (job->request->survey) {
         lq_suggest_renames(&job->drift, &job->live, job->diags->arena);
@@ -666,13 +700,13 @@ enum lq_status lq_find_drift_in(const struct lq_diff_request *request,
                                  request->owns_vhost && !pair->has_left,
                              .is_declared = is_declared,
                              .diags = diags,
-                             .live = *live};
+                             .live = *live,
+                             .drift.plan = pair->now.plan};
     enum lq_status status = compare_live(&job);
 
     status = status == LQ_OK ? split_neighbours(&job) : status;
     if (status == LQ_OK) {
-        status = lq_diff_note_retained(job.vhost, live, job.owns_vhost,
-                                       &job.drift.diff);
+        status = note_retained(&job);
         sift(&job);
     }
     *out = job.drift.diff;

@@ -3,6 +3,7 @@
 #include "change/migrate/rename.h"
 #include "change/prune/vhost.h"
 #include "change/steps/deployed.h"
+#include "core/model/removal.h"
 #include "core/routing/graph.h"
 
 /* Gives the queues of `deployed` what lq_live_deployed() does not carry over.
@@ -24,6 +25,7 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
                                        const struct lq_array *renames)
 {
     struct lq_arena *const arena = about.live->arena;
+    const bool has_figures = lq_live_has(about.live, LQ_LIVE_HAS_FIGURES);
     struct lq_forecast out = {.retained.items.item_size =
                                   sizeof(struct lq_step)};
     struct lq_migration_input input = {.plan = part, .live = about.live};
@@ -45,7 +47,7 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
     if (status == LQ_OK) {
         status = lq_live_deployed(part, &migrated, &deployed);
     }
-    about.trusts_counts = lq_live_has(about.live, LQ_LIVE_HAS_FIGURES);
+    about.trusts_counts = has_figures && !about.predicts;
     about.predicts = !about.trusts_counts;
     if (status == LQ_OK) {
         keep_consumers(&migrated, &deployed);
@@ -64,5 +66,9 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
     }
     lq_arena_note(arena, status);
     out.passes = status == LQ_OK;
+    /* a doubtful count keeps an object, which is retained or gets a warning */
+    out.is_certain =
+        !has_figures || (out.retained.items.count + unheard.items.count == 0 &&
+                         !lq_has_removals(about.plan));
     return out;
 }

@@ -6,6 +6,7 @@
 #include "core/base/pattern.h"
 #include "core/base/shell.h"
 #include "core/base/text.h"
+#include "core/state/owners.h"
 #include "core/state/planned.h"
 #include "core/state/system.h"
 
@@ -70,7 +71,8 @@ static void add_queue(struct groups *groups, const struct lq_live *live,
 }
 
 static void add_leftovers(struct groups *groups, const struct lq_live *live,
-                          const struct lq_diff *diff, bool may_be_foreign)
+                          const char *owner, const struct lq_diff *diff,
+                          bool may_be_foreign)
 {
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
@@ -81,7 +83,9 @@ static void add_leftovers(struct groups *groups, const struct lq_live *live,
             continue;
         }
         if (at->resource == LQ_QUEUE && at->role == LQ_ROLE_MAIN &&
-            lq_finding_mender(at) == LILYQ_MENDS_PRUNE) {
+            lq_finding_mender(at) == LILYQ_MENDS_PRUNE &&
+            !(at->evidence & LQ_IS_OF_OTHER) &&
+            !lq_owner_lists(live, owner, LQ_LINE_RETIRED, at->name)) {
             add_queue(groups, live, at->name, LEFT_OVER, may_be_foreign);
         }
     }
@@ -153,8 +157,8 @@ struct lq_array lq_suggest_renames(struct lq_diff_document *drift,
             lq_map_keep(&groups.by_queue, pair.new_name, &settled);
         }
     }
-    add_leftovers(&groups, live, &drift->diff, false);
-    add_leftovers(&groups, live, &drift->neighbours, true);
+    add_leftovers(&groups, live, plan->owner, &drift->diff, false);
+    add_leftovers(&groups, live, plan->owner, &drift->neighbours, true);
     if (groups.by_queue.count == 0 ||
         lq_live_of(plan, arena, &planned) != LQ_OK) {
         return renames;

@@ -10,58 +10,40 @@
 
 #include <inttypes.h>
 
-/* What a prune would do with the objects that have left the files. */
-struct prune_forecast {
-    struct lq_prune_case about;
-    struct lq_map retained; /* struct lq_step by lq_step_id() */
-    struct lq_map unbound;  /* set of the queues that would lose a binding */
-};
-
-static enum lq_status forecast_prune(struct prune_forecast *out)
+/*
+ * Whether a sync has yet to retire a queue. `unbound` is the set of the queues
+ * that would lose a binding.
+ */
+static bool awaits_retirement(const struct lq_prune_case *about,
+                              const struct lq_map *unbound, const char *name)
 {
-    struct lq_arena *const arena = out->about.live->arena;
-    struct lq_steps steps = {.items.item_size = sizeof(struct lq_step)};
-    struct lq_steps retained = steps;
-    struct lq_diags refusals; /* lq_left_queue_is_refused() tells them */
-    struct lq_diff files;
-    struct lq_diff entries;
-    struct lq_live after;
+    const struct lq_live_queue *const queue = lq_live_queue(about->live, name);
 
-    lq_diags_init(&refusals, arena);
-    out->about.retained = &retained;
-    enum lq_status status =
-        lq_unwanted_find(&out->about, arena, &files, &entries);
-    if (status == LQ_OK) {
-        status =
-            lq_unwanted_steps(&out->about, &files, &refusals, &steps, &after);
-    }
-    out->about.retained = NULL;
-    out->retained = lq_deletions_by_id(&retained, arena);
-    for (size_t i = 0; i < steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&steps, i);
-
-        if (step->binding && !step->binding->to_exchange) {
-            lq_map_keep(&out->unbound, step->name, step);
-        }
-    }
-    return status;
+    return queue && !lq_managed_queue(about->plan, name) &&
+           (lq_map_get(unbound, name) ||
+            lq_left_queue_is_refused(about, queue));
 }
 
-/* Makes a note of a finding whose object a sync has left as it is by now. */
-static void excuse(const struct prune_forecast *forecast, struct lq_diff *diff,
-                   struct lq_finding *finding)
+/*
+ * Makes a note of a finding whose object a sync has left as it is by now.
+ * `step` is its retained deletion.
+ */
+static void excuse(const struct lq_prune_case *about,
+                   const struct lq_map *unbound, const struct lq_step *step,
+                   struct lq_diff *diff, struct lq_finding *finding)
 {
-    const struct lq_live *const live = forecast->about.live;
-    const struct lq_step deletion = lq_deletion_of(finding, NULL);
-    const struct lq_step *const step =
-        lq_map_get(&forecast->retained, lq_step_id(&deletion, live->arena));
+    const struct lq_live *const live = about->live;
     const struct lq_live_queue *const queue =
         finding->resource == LQ_QUEUE ? lq_live_queue(live, finding->name)
                                       : NULL;
 
-    if (!step ||
-        (queue && (lq_map_get(&forecast->unbound, queue->name) ||
-                   lq_left_queue_is_refused(&forecast->about, queue)))) {
+    if (queue && awaits_retirement(about, unbound, queue->name)) {
+        return;
+    }
+    /* a DLQ or bucket may stay bound, but is retired only with its entry */
+    if (queue && !lq_was_retired(about, queue->name) &&
+        awaits_retirement(about, unbound,
+                          lq_name_entry(queue->name, live->arena))) {
         return;
     }
     --diff->counts[LILYQ_UNEXPECTED];
@@ -84,31 +66,39 @@ static void excuse(const struct prune_forecast *forecast, struct lq_diff *diff,
     }
 }
 
-enum lq_status lq_diff_note_retained(const struct lq_vhost *vhost,
-                                     const struct lq_live *live,
-                                     bool owns_vhost, struct lq_diff *diff)
+void lq_diff_note_retained(const struct lq_prune_case *about,
+                           const struct lq_forecast *forecast,
+                           struct lq_diff *diff)
 {
-    struct prune_forecast forecast = {{.plan = lq_whole(vhost->plan),
-                                       .live = live,
-                                       .owns_vhost = owns_vhost,
-                                       .predicts = true},
-                                      {.arena = live->arena},
-                                      {.arena = live->arena}};
-    bool has_left = false;
+    struct lq_arena *const arena = about->live->arena;
+    const struct lq_map retained =
+        lq_deletions_by_id(&forecast->retained, arena);
+    struct lq_map unbound = {.arena = arena};
 
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        has_left |= lq_diff_at(diff, i)->is_listed;
+    if (retained.count == 0) {
+        return;
     }
-    const enum lq_status status = has_left ? forecast_prune(&forecast) : LQ_OK;
-    for (size_t i = 0; forecast.retained.count > 0 && i < diff->findings.count;
-         ++i) {
-        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+    for (size_t i = 0; i < forecast->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&forecast->steps, i);
 
-        if (lq_finding_mender(at) == LILYQ_MENDS_PRUNE) {
-            excuse(&forecast, diff, at);
+        if (step->binding && !step->binding->to_exchange) {
+            lq_map_keep(&unbound, step->name, step);
         }
     }
-    return lq_arena_status(live->arena, status);
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        if (lq_finding_mender(at) != LILYQ_MENDS_PRUNE) {
+            continue;
+        }
+        const struct lq_step deletion = lq_deletion_of(at, NULL);
+        const struct lq_step *const step =
+            lq_map_get(&retained, lq_step_id(&deletion, arena));
+
+        if (step) {
+            excuse(about, &unbound, step, diff, at);
+        }
+    }
 }
 
 void lq_advise_retired(const struct lq_live *live, const char *name,

@@ -2,18 +2,17 @@
 #ifndef LQ_DIFF_RETIRED_H
 #define LQ_DIFF_RETIRED_H
 
-#include "change/steps/step.h"
+#include "commands/diff/forecast.h"
 #include "compare/vhosts/owner.h"
 #include "output/diff.h"
 
 /*
  * Makes notes of the findings about what a sync has retired, or keeps for a
- * retired queue or another owner. LQ_OK or LQ_NOMEM.
+ * retired queue or another owner. `forecast` is that of `about`.
  */
-enum lq_status lq_diff_note_retained(const struct lq_vhost *vhost,
-                                     const struct lq_live *live,
-                                     bool owns_vhost,
-                                     struct lq_diff *diff) LQ_CHECK;
+void lq_diff_note_retained(const struct lq_prune_case *about,
+                           const struct lq_forecast *forecast,
+                           struct lq_diff *diff);
 
 /*
  * Appends the struct lilyq_command that export and discard the messages of a
