@@ -369,7 +369,9 @@ const char *lq_finding_way(const struct lq_diff_document *about,
                            struct lq_arena *arena)
 {
     const char *const advice = lq_finding_advice(finding);
-    const bool applies = lq_finding_mender(finding) == LILYQ_MENDS_APPLY;
+    /* a missing object has advice of its own where apply would do harm */
+    const bool applies =
+        lq_finding_mender(finding) == LILYQ_MENDS_APPLY && !finding->advice;
 
     return finding->is_covered
                ? with_command(about, advice, applies ? "apply" : "sync", arena)

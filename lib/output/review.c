@@ -334,10 +334,51 @@ static bool is_held(const struct risk *risk, const struct lq_change_plan *plan)
     return risk->needs_publishers && plan->holds_publishers;
 }
 
-/* What becomes of "former-consumers" while the new buckets are missing. */
+/* What becomes of "former-consumers" while the new queues are missing. */
+#define FORMER_CONSUMERS "consumers with the former configuration"
 #define BUCKETS_FIRST                                                          \
     " stop or lose their retries, so first add the new buckets and then "      \
     "restart the consumers, as lilyq-apply(1) shows"
+#define STOP_FIRST                                                             \
+    " stop or lose their retries, so stop them before the run, and start "     \
+    "the new ones after it"
+
+/*
+ * Says when to restart the consumers of former buckets. If a queue is renamed
+ * or a key may move, an apply would bind both queues and duplicate messages.
+ */
+static void word_restart(const struct lq_steps *steps, struct risk *risk)
+{
+    bool adds_buckets = false;
+    bool renames = false;
+    bool binds = false;
+    bool unbinds = false;
+    const char *destination = NULL; /* of the last such binding */
+    bool has_several = false;
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        renames |= is_renamed(step);
+        adds_buckets |= step->kind == LQ_STEP_DECLARE_QUEUE &&
+                        !step->replaced && step->queue->role == LQ_ROLE_RETRY;
+        if (step->binding && step->binding->role == LQ_ROLE_MAIN) {
+            has_several |=
+                destination && !lq_str_equal(destination, step->name);
+            destination = step->name;
+            binds |= step->kind == LQ_STEP_BIND;
+            unbinds |=
+                step->kind == LQ_STEP_UNBIND && step->prunes && is_main(step);
+        }
+    }
+    if (renames || (adds_buckets && binds && unbinds && has_several)) {
+        risk->text = FORMER_CONSUMERS STOP_FIRST;
+        risk->brief.after = STOP_FIRST;
+    } else if (adds_buckets) {
+        risk->text = FORMER_CONSUMERS BUCKETS_FIRST;
+        risk->brief.after = BUCKETS_FIRST;
+    }
+}
 
 /* A risk in the words that suit a plan. */
 static struct risk worded(const struct risk *risk,
@@ -348,15 +389,8 @@ static struct risk worded(const struct risk *risk,
     if (is_held(risk, plan)) {
         out.brief = held_publishers;
     }
-    for (size_t i = 0;
-         risk->holds == is_bucket_unbound && i < plan->steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&plan->steps, i);
-
-        if (step->kind == LQ_STEP_DECLARE_QUEUE && !step->replaced &&
-            step->queue->role == LQ_ROLE_RETRY) {
-            out.text = "consumers with the former configuration" BUCKETS_FIRST;
-            out.brief.after = BUCKETS_FIRST;
-        }
+    if (risk->holds == is_bucket_unbound) {
+        word_restart(&plan->steps, &out);
     }
     return out;
 }

@@ -1,9 +1,11 @@
 """A review warns of what its run does, and its advice works. Prints TAP."""
 
+import re
+
 from harness.fixture import entry, run_cases
 from harness.migrations import binding, definitions, queue
 
-from owner_cases import deploy, lilyq, queues, take
+from owner_cases import deploy, lilyq, queues, take, words
 from sync_cases import save
 
 POLICIES = "[broker]\npolicies = yes\n"
@@ -53,6 +55,41 @@ def advises_a_restart_only_once_the_new_buckets_exist(test, keys):
         assert "first add the new buckets" in said and "restart them first" not in said, said
     lilyq(test, edited, "apply", owner=None)
     assert "restart them first" in review(test, edited + entry("mail", **keys))
+
+
+SLOWER = {"retry_attempts": 1, "retry_backoff_millis": 700}
+RENAME = ("--rename", "jobs=tasks")
+NEW_BUCKETS = {
+    "delays": (entry(**SLOWER) + entry("mail"), ()),
+    "key": (entry(routing_key="new", **SLOWER) + entry("mail"), ()),
+    "rename": (entry("tasks", routing_key="jobs", retry_attempts=1) + entry("mail"), RENAME),
+    "rename and delays": (entry("tasks", routing_key="jobs", **SLOWER) + entry("mail"), RENAME),
+    "renamed_from": (
+        entry("tasks", routing_key="jobs", renamed_from="jobs", **SLOWER) + entry("mail"), ()),
+    "another rename": (
+        entry(**SLOWER) + entry("post", routing_key="mail"), ("--rename", "mail=post")),
+    "moved key": (
+        entry(**SLOWER) + entry("mail", routing_key="new") + entry("post", routing_key="mail"), ()),
+}
+
+
+def advises_apply_only_where_it_duplicates_nothing(test, edit):
+    deploy(test, entry(retry_attempts=1) + entry("mail"))
+    edited, options = NEW_BUCKETS[edit]
+    applies = edit in ("delays", "key")
+    for command in ("diff",), ("sync", "-n", *options):
+        for form in "text", "markdown", "json":
+            said = words(lilyq(test, edited, *command, "-o", form, status=3).stdout)
+            assert ("first add the new buckets" in said) == applies, said
+            assert applies or not re.search("(with|lilyq).apply", said), said
+    if applies:
+        lilyq(test, edited, "apply")
+        assert {"jobs.retry.v2.700ms", "jobs.retry.v2.1000ms"} <= queues(test)
+        assert "sync once no application" in lilyq(test, edited, "diff", status=3).stdout
+    test.fill([1])
+    test.fill([2], key="mail")
+    deploy(test, edited, *options)
+    assert sorted(number for name in queues(test) for number in take(test, name)) == [1, 2]
 
 
 def advises_a_way_to_remove_an_entry_with_policies(test, keys, *options):
@@ -172,6 +209,7 @@ if __name__ == "__main__":
     raise SystemExit(run_cases([
         *((advises_migrate_for_a_changed_key, kind) for kind in ("entries", "definitions")),
         (advises_no_migrate_for_a_key_that_moves,),
+        *((advises_apply_only_where_it_duplicates_nothing, edit) for edit in NEW_BUCKETS),
         (deletes_a_policy_that_only_the_former_buckets_have_needed,),
         *((warns_of_a_route_by_headers, kind) for kind in ("queue", "exchange")),
         *((warns_if_a_queue_loses_a_route, edit) for edit in ROUTES),

@@ -39,11 +39,13 @@ struct adviser {
     const struct lq_advice *advice;
     struct lq_arena *arena;
     struct lq_diff *diff;
-    const char *vhost;       /* that the command has to name, or NULL */
-    struct lq_map left_out;  /* set of names: what is busy, or in conflict */
-    const char *const *only; /* its names, up to a NULL; NULL: as the run */
-    struct lq_array renames; /* struct lq_rename */
-    bool resumes;            /* it finishes a migration */
+    const char *vhost;        /* that the command has to name, or NULL */
+    struct lq_map left_out;   /* set of names: what is busy, or in conflict */
+    const char *const *only;  /* its names, up to a NULL; NULL: as the run */
+    struct lq_array renames;  /* struct lq_rename */
+    bool resumes;             /* it finishes a migration */
+    bool reroutes;            /* an apply may duplicate messages */
+    struct lq_map new_delays; /* set of the entries that lack a bucket */
     struct lq_work work;
     struct lq_forecast forecast; /* of a sync with these options */
 };
@@ -376,10 +378,39 @@ static const char *advice_on_kept(const struct lq_advice *advice,
     return LQ_SEE_REVIEW;
 }
 
+/* Sets `reroutes` and `new_delays`, which decide whether apply is advised. */
+static void find_new_routes(struct adviser *it)
+{
+    bool binds = false;
+    bool unbinds = false;
+    struct lq_map destinations = {.arena = it->arena}; /* of those bindings */
+
+    it->new_delays.arena = it->arena;
+    it->reroutes = it->renames.count > 0;
+    for (size_t i = 0; i < it->diff->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(it->diff, i);
+        const unsigned mender = lq_finding_mender(at);
+
+        it->reroutes |= at->suggests_rename;
+        if (mender && at->binding && at->role == LQ_ROLE_MAIN) {
+            lq_map_keep(&destinations, at->name, it);
+            binds |= mender == LILYQ_MENDS_APPLY;
+            unbinds |= mender == LILYQ_MENDS_PRUNE;
+        } else if (at->role == LQ_ROLE_RETRY && mender == LILYQ_MENDS_APPLY) {
+            lq_map_keep(&it->new_delays, lq_name_entry(at->name, it->arena),
+                        it);
+        }
+    }
+    it->reroutes |= binds && unbinds && destinations.count > 1;
+}
+
 /* The advice on a planned object that the command covers; NULL: its code's. */
 static const char *advice_on_deployed(const struct adviser *it,
                                       const struct lq_finding *finding)
 {
+    if (it->reroutes && lq_finding_mender(finding) == LILYQ_MENDS_APPLY) {
+        return "sync declares this together with its other changes";
+    }
     if (finding->resource != LQ_QUEUE ||
         lq_finding_mender(finding) != LILYQ_MENDS_MIGRATE) {
         return finding->advice;
@@ -399,8 +430,29 @@ static const char *advice_on_deployed(const struct adviser *it,
                  "it";
 }
 
+/* The order in which to deploy the removal of a bucket. */
+static const char *order_for_bucket(const struct adviser *it, const char *name)
+{
+    if (!lq_map_get(&it->new_delays, lq_name_entry(name, it->arena))) {
+        return "sync once no application retries with that delay";
+    }
+    if (it->reroutes) {
+        return "stop the consumers, sync, and then start them with the new "
+               "delays";
+    }
+    /* a plain apply would meet a conflict, or objects that this has not seen */
+    if ((it->work.menders & LILYQ_MENDS_MIGRATE) || it->left_out.count > 0 ||
+        it->advice->vhost->plan->whole || it->advice->is_whole_file) {
+        return "restart the consumers with the new delays only once the new "
+               "buckets exist: see 'Other retry delays' in lilyq-apply(1)";
+    }
+    return "first add the new buckets with apply, then restart the consumers "
+           "with the new delays, and then sync";
+}
+
 /* The advice on a leftover that the command is to delete or retire. */
-static const char *advice_on_deleted(const struct lq_finding *finding)
+static const char *advice_on_deleted(const struct adviser *it,
+                                     const struct lq_finding *finding)
 {
     if ((finding->evidence & LQ_OWNS_VHOST) && !lq_is_unwanted(finding) &&
         (finding->code == LQ_QUEUE_OF_GONE_ENTRY ||
@@ -416,8 +468,10 @@ static const char *advice_on_deleted(const struct lq_finding *finding)
         return "add to the file what is to stay; sync deletes the rest";
     }
     if (finding->role == LQ_ROLE_RETRY) {
-        return "messages in a bucket still return when their delay is over; "
-               "sync once no application retries with that delay";
+        return lq_name_join(
+            it->arena,
+            "messages in a bucket still return when their delay is over; ",
+            order_for_bucket(it, finding->name));
     }
     return finding->is_listed
                ? "add to the file what is to stay; sync deletes the rest, but "
@@ -519,7 +573,7 @@ static void cover_findings(struct adviser *it)
         if (is_deployed(it, at)) {
             advice = advice_on_deployed(it, at);
         } else if (!is_renamed && (retires || has_step(&deleted, deletion))) {
-            advice = advice_on_deleted(at);
+            advice = advice_on_deleted(it, at);
         } else if (is_renamed ||
                    (at->policy && !at->by_operator &&
                     has_step(&deleted,
@@ -681,6 +735,7 @@ static bool find_work(struct adviser *it, const struct lq_live *live,
     } else if (it->advice->live && work->steps > 0) {
         list_deletions(it, live, &drift->neighbours);
     }
+    find_new_routes(it);
     cover_findings(it);
     return true;
 }
