@@ -22,6 +22,7 @@ struct lq_live_reader {
     const char *other; /* another virtual host, or NULL */
     /* const char *: exchanges with an anchor. An export may list them later. */
     struct lq_array anchored;
+    struct lq_map vhost_types; /* the default queue types of "virtual_hosts" */
 };
 
 /*
@@ -155,6 +156,13 @@ static enum lq_status take_object(void *data,
     struct lq_json_check *const check = &reader->intake.check;
     const struct part *const part = part_of(reader, element->key);
 
+    if (lq_str_equal_or_null(element->key, "virtual_hosts")) {
+        struct lq_arena *const arena = reader->vhost_types.arena;
+
+        lq_map_keep(&reader->vhost_types,
+                    lq_strdup(arena, lq_json_get_text(object, "name", "")),
+                    lq_read_vhost_type(object, arena));
+    }
     check->element = element;
     if (part && lq_check_type(check, object, JSON_OBJECT)) {
         const char *const vhost = lq_check_text_or(check, object, "vhost",
@@ -186,6 +194,29 @@ static void read_version(struct lq_live_reader *reader, const json_t *document)
                                 "rabbit_version", *version);
     *version = lq_check_text_or(&reader->intake.check, document,
                                 "rabbitmq_version", *version);
+}
+
+/*
+ * With '--transformations', rabbitmqadmin renames "vhosts" and
+ * "rabbitmq_version". It drops "internal" from exchanges as rabbitmqctl does,
+ * but keeps the internal exchanges.
+ */
+static void read_transformed(struct lq_live_reader *reader,
+                             const json_t *document)
+{
+    struct lq_live *const live = reader->intake.live;
+    const char *const type = lq_map_get(&reader->vhost_types, live->vhost);
+    const char *const version =
+        lq_json_get_text(document, "server_version", NULL);
+
+    if (type) {
+        reader->has_ours = true;
+        live->default_queue_type = type;
+    }
+    if (version) {
+        live->version = version;
+        live->shows_internal = true;
+    }
 }
 
 /* Fails unless a document is a table with something of a broker in it. */
@@ -252,6 +283,7 @@ static void end_definitions(struct lq_live_reader *reader,
     if (!live->vhost) {
         live->vhost = live->origin ? live->origin : "/";
     }
+    read_transformed(reader, document);
     if (!live->default_queue_type) {
         live->default_queue_type = lq_read_default_type(document, live->arena);
     }
@@ -302,6 +334,7 @@ struct lq_live_reader *lq_live_open(struct lq_live *live,
         .seen = live->parts,
         .finds_vhost = is_all && !live->vhost,
         .anchored.item_size = sizeof(const char *),
+        .vhost_types.arena = live->arena,
     };
     /* definitions hold passwords; RabbitMQ 4.1 repeats a key in queues */
     reader->json = lq_json_stream_open(

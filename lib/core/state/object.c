@@ -395,6 +395,11 @@ static void add_policy(struct lq_intake *intake, const json_t *object,
 
     if (item) {
         read_policy(intake, object, value, item);
+        /* the spelling of an export that rabbitmqadmin has transformed */
+        if (!lq_json_optional(value, "apply-to")) {
+            item->scope =
+                lq_live_scope_of(lq_json_get_text(value, "apply_to", "all"));
+        }
         expect_added(intake, object,
                      lq_live_add_policy(intake->live, policies, item));
     }

@@ -62,6 +62,24 @@ static void assert_refused(struct fixture *fixture, enum lq_live_document what,
     "{\"source\":\"x\",\"vhost\":\"other\",\"destination\":\"q\","             \
     "\"destination_type\":\"queue\",\"routing_key\":\"l\",\"arguments\":{}}]}"
 
+static void reads_what_rabbitmqadmin_has_transformed(void **state)
+{
+    struct lq_live live;
+
+    read_well(*state, &live, LQ_DOCUMENT_DEFINITIONS,
+              "{\"server_version\":\"4.2.5\",\"virtual_hosts\":["
+              "{\"name\":\"other\",\"metadata\":null},"
+              "{\"name\":\"/\",\"default_queue_type\":null,"
+              "\"metadata\":{\"default_queue_type\":\"quorum\"}}],"
+              "\"policies\":[{\"name\":\"p\",\"vhost\":\"/\",\"pattern\":\"\","
+              "\"apply_to\":\"quorum_queues\",\"definition\":{}}]}");
+    assert_string_equal(live.version, "4.2.5");
+    assert_string_equal(live.default_queue_type, "quorum");
+    assert_true(live.shows_internal);
+    assert_int_equal(lq_live_policy_at(&live.policies, 0)->scope,
+                     lq_live_scope_of("quorum_queues"));
+}
+
 static void reads_one_virtual_host_of_a_cluster(void **state)
 {
     struct lq_live live;
@@ -778,6 +796,7 @@ int main(void)
         TEST(finds_the_only_virtual_host_of_a_document),
         TEST(refuses_to_choose_among_virtual_hosts),
         TEST(accepts_repeated_keys_and_nulls_from_the_api),
+        TEST(reads_what_rabbitmqadmin_has_transformed),
         TEST(keeps_the_arguments_of_neighbours_apart),
         TEST(refuses_other_shapes_of_queues),
         TEST(refuses_other_shapes_of_exchanges),
