@@ -26,6 +26,7 @@ struct diff_printer {
 /* Findings that say the same of different resources, or have the same advice.
  */
 struct line {
+    const char *queue; /* the first among its findings, or NULL */
     const struct lq_finding *named[ALONE_MOST]; /* the first ones */
     const struct lq_finding *last;
     size_t count;
@@ -108,6 +109,9 @@ static void lines_add(struct lines *lines, const char *key,
         line->delays.item_size = sizeof(delay);
         lq_array_add(&line->delays, &delay, lines->index.arena);
     }
+    if (!line->queue && finding->resource == LQ_QUEUE) {
+        line->queue = finding->name;
+    }
     ++line->count;
     line->resources[finding->resource] +=
         !line->last || !is_same_resource(line->last, finding);
@@ -167,6 +171,12 @@ static void write_advice(struct diff_printer *printer)
                 at);
         }
     }
+    size_t with_queues = 0;
+    for (size_t i = 0; i < lines.list.count; ++i) {
+        const struct line *const line = lq_array_pointer(&lines.list, i);
+
+        with_queues += line->resources[LQ_QUEUE] > 0;
+    }
     for (size_t i = 0; i < lines.list.count; ++i) {
         const struct line *const line = lq_array_pointer(&lines.list, i);
         const char *text = lq_resources_text(line->resources, arena);
@@ -176,6 +186,9 @@ static void write_advice(struct diff_printer *printer)
             line->last->resource == LQ_QUEUE) {
             text = lq_format(arena, "%s ('%s')", text,
                              lq_shown(arena, line->last->name));
+        } else if (with_queues > 1 && line->queue) {
+            text = lq_format(arena, "%s (such as '%s')", text,
+                             lq_shown(arena, line->queue));
         }
         write_to_do(
             printer, lq_finding_kind(line->last->code),

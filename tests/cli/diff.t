@@ -309,8 +309,8 @@ billing
   ! queue 'billing.dlq.v2': expires is 60000 (1 min) by operator policy 'it's', plan does not set it
 
 What to do
-  ! 2 queues: retries come back sooner than planned, and a classic bucket deletes those that the main queue has no room for: exclude the queue from the policy; to accept somebody else's policy, add its name to 'forget' of [broker]
-  ! 2 queues: the broker deletes the queue with its dead letters once nobody has read it for that long: exclude the queue from the policy; to accept somebody else's policy, add its name to 'forget' of [broker]
+  ! 2 queues (such as 'orders.created.retry.v2.2000ms'): retries come back sooner than planned, and a classic bucket deletes those that the main queue has no room for: exclude the queue from the policy; to accept somebody else's policy, add its name to 'forget' of [broker]
+  ! 2 queues (such as 'orders.created.dlq.v2'): the broker deletes the queue with its dead letters once nobody has read it for that long: exclude the queue from the policy; to accept somebody else's policy, add its name to 'forget' of [broker]
   ! 1 queue ('billing'): a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish" \
     'and each change is printed, with the policy that causes it'
 is "$err" "lilyq: drift: 5 shadowed; compared with changed.json vhost '/'; policies were not compared ('--policies')" 'and counted'
@@ -388,7 +388,8 @@ run "$lilyq" diff --definitions many.json many.ini
 exits 0 'large definitions are read'
 jq '.queues |= map(.arguments["x-max-length"] += 1)' many.json >more.json
 run "$lilyq" diff --definitions more.json many.ini
-is "$(sed '1,/^What to do/d' <<<"$out" | cut -d : -f 1)" $'  ~ 300 queues\n  ~ 2400 queues' \
+is "$(sed '1,/^What to do/d' <<<"$out" | cut -d : -f 1)" "  ~ 300 queues (such as 'q0')
+  ~ 2400 queues (such as 'q0.retry.v2.1000ms')" \
     'and differences in all of them are advised on once for main queues, and once for the others'
 
 # Files that are not definitions.

@@ -266,12 +266,13 @@ static void advice_that_findings_share_appears_once(void **state)
     add(report, LQ_QUEUE_MISSING, 0);
     add(report, LQ_EXTERNAL_QUEUE_MISSING, 5);
     add(report, LQ_BINDING_MISSING, 1);
-    assert_non_null(
-        strstr(text(report),
-               "\n\033[1mWhat to do\033[0m\n"
-               "  \033[32m+\033[0m 2 queues: declare with apply\n"
-               "  \033[32m+\033[0m 1 queue ('legacy'): ask the owner to "
-               "declare the external resource\n"));
+    assert_non_null(strstr(
+        text(report),
+        "\n\033[1mWhat to do\033[0m\n"
+        "  \033[32m+\033[0m 2 queues (such as 'orders.created'): declare "
+        "with apply\n"
+        "  \033[32m+\033[0m 1 queue ('legacy'): ask the owner to "
+        "declare the external resource\n"));
 }
 
 static void cases_are_all_logical_queues_and_the_rest(void **state)
