@@ -72,14 +72,16 @@ static void write_claims(struct steps_printer *printer)
                 lq_claims_texts(claims, LQ_CLAIM_RELEASE, arena));
 }
 
-/* Names decide how long these lines get, and they are not wrapped. */
+/* Writes an item once, however many changes it stands for. */
 static void write_summary(struct steps_printer *printer,
                           struct lq_summary_item *item)
 {
-    if (!item->is_written) {
-        lq_write_texts(&printer->writer, item->text,
-                       item->detail ? "\n    " : "",
-                       item->detail ? item->detail : "", "\n", NULL);
+    if (item->is_written) {
+        return;
+    }
+    lq_write_hanging(&printer->writer, item->text, 0, strlen("+ "), COLUMNS);
+    if (item->detail) {
+        write_item(printer, "    ", item->detail);
     }
     item->is_written = true;
 }

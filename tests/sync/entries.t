@@ -47,10 +47,11 @@ is "$(changes "$err_file")" "+ create entry 'orders' with key 'k' on new exchang
 
 write 200 orders mail retry_backoff_millis=3s news message_ttl_ms=1d retry_attempts=0
 run "$lilyq" sync --dry-run
-is "$(changes "$out_file" | sort)" "+ declare 3 buckets of 'mail' (3 s, 6 s, 12 s): classic, up to 200 messages or 1 GiB
+is "$(changes "$out_file" | sed -z 's/\n  / /g' | sort)" \
+    "+ declare 3 buckets of 'mail' (3 s, 6 s, 12 s): classic, up to 200 messages or 1 GiB
 - delete 3 buckets of 'mail' (1 s, 2 s, 4 s)
 ~ replace 3 buckets of 'orders' (1 s, 2 s, 4 s): x-max-length: 100 -> 200" \
-    'one change to several buckets takes one line'
+    'one change to several buckets is one item'
 
 send news && send news
 api POST "bindings/$vhost/e/amq.direct/q/mail" '{"routing_key":"extra"}'
@@ -62,7 +63,8 @@ has "$err" "- delete entry 'mail' with key " 'an empty entry is deleted'
 like "$err" "key 'extra'" 'a binding beyond the entry is shown too'
 like "$err" "key 'k'[^=]*exchange 'mail'|exchange 'mail' with key 'k'" 'as is its own'
 has "$err" "- retire entry 'news' with key 'k' on exchange 'news'; delete that exchange
-    classic, up to 1000 messages or 1 GiB; no buckets; x-message-ttl: 86400000; 2 messages waiting
+    classic, up to 1000 messages or 1 GiB; no buckets; x-message-ttl: 86400000;
+    2 messages waiting
 " 'an entry with messages is retired'
 has "$err" "= do not delete queue 'news': it is retired" 'and its queue stays'
 unlike "$err" 'lilyq: (deleted|unbound)' 'the run does not list the deletions again'

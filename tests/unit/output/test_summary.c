@@ -28,7 +28,7 @@ static struct row rows[] = {
      .after = "a exchange=x bytes=2000000 single",
      .changes = "+ create entry 'a' with key 'a' on new exchange 'x'\n"
                 "    classic, up to 100000 messages or 2000000 bytes; no "
-                "buckets; x-single-active-consumer: true\n"},
+                "buckets;\n    x-single-active-consumer: true\n"},
     {"four delays are listed", .after = "a retries=4",
      .changes = "+ create entry 'a' with key 'a' on exchange 'orders'\n"
                 "    classic, up to 100000 messages or 1 GiB; delays 1 s, 2 s, "
@@ -113,7 +113,7 @@ static struct row rows[] = {
      .since = "queue a.retry.v2.1000ms messages=2, queue a.retry.v2.2000ms "
               "messages=3",
      .changes = "~ replace 2 buckets of 'a' (1 s, 2 s): x-max-length: 10000 -> "
-                "20; wait up to 2 s for the delay of 5 messages\n"},
+                "20; wait up to 2 s\n  for the delay of 5 messages\n"},
     {"a note names the buckets that fit, and counts the others",
      .before = "a retries=6", .after = "a retries=1",
      .changes = "- delete 5 buckets of 'a' (2 s to 32 s)\n",
