@@ -47,7 +47,7 @@ has "$out" "~ replace queue 'orders'
     x-max-length-bytes: 1000000 -> 91000000
     x-single-active-consumer: true -> not set
     move 20 messages through a temporary queue; keep 1 binding
-~ replace 2 buckets of 'orders' (1 s, 2 s): x-max-length: 100 -> 9100, " 'and the queues that differ'
+~ replace 2 buckets of 'orders' (1 s, 2 s): x-max-length: 100 -> 9100," 'and the queues that differ'
 # Retries come only now, since they would join the 20 messages after their delay.
 send orders.retry.v2 orders.retry.2000ms 30 2
 migrate -n new.ini
@@ -128,6 +128,8 @@ exits 4 'a right that is missing is found first'
 has "$err" "queue 'orders.dlq.v2.lilyq-migrate': user '$user' needs permission to configure" \
     'such as for a queue that stands in'
 has "$err" "exchange 'lilyq.migrate." 'and for an exchange by which messages move'
+is "$(grep -o 'needs permission to [a-z]* [a-z]*' <<<"$err" | sort | uniq -d)" '' \
+    'each permission has one error'
 
 run "$lilyq" migrate --url "$url" new.ini
 exits 2 'it needs the management API'

@@ -104,6 +104,63 @@ static bool is_cancelled(void *session, size_t answered)
     return lq_session_is_cancelled(session);
 }
 
+/* One permission that the user lacks for queues, or for exchanges. */
+struct denial {
+    const char *text;     /* about the first object */
+    struct lq_few others; /* the quoted names of the rest */
+};
+
+/* Refuses once for each missing permission, however many probes show it. */
+static void refuse_denied(struct lq_session *session,
+                          const struct lq_batch *batch)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_array denials = {.item_size = sizeof(struct denial *)};
+    struct lq_map by_kind = {.arena = arena};
+    struct lq_map seen = {.arena = arena}; /* set of kinds with names */
+
+    for (size_t i = 0; i < batch->count; ++i) {
+        const struct lq_answer *const answer = &batch->answers[i];
+        const char *const words = answer->text ? answer->text : "";
+        struct lq_refusal refusal;
+
+        /* topic permissions come last, and need not allow LQ_UNUSED_KEY */
+        if (answer->code != AMQP_ACCESS_REFUSED ||
+            strstr(words, "access to topic '" LQ_UNUSED_KEY)) {
+            continue;
+        }
+        const char *const text =
+            lq_reason_text(&batch->requests[i], answer, arena);
+        if (lq_refusal_parse(words, arena, &refusal) != LQ_OK) {
+            (void)lq_session_refuse(session, "%s", text);
+            continue;
+        }
+        const char *const kind = lq_format(
+            arena, "%s %d", lq_denied_permission(&batch->requests[i], &refusal),
+            refusal.exchange);
+        if (lq_map_keep(&seen, lq_name_join(arena, kind, refusal.name),
+                        answer) != answer) {
+            continue;
+        }
+        struct denial *denial = lq_map_get(&by_kind, kind);
+        if (denial) {
+            lq_few_add(&denial->others,
+                       lq_format(arena, "'%s'", lq_shown(arena, refusal.name)));
+        } else if ((denial = lq_alloc(arena, sizeof(*denial)))) {
+            *denial = (struct denial){.text = text};
+            lq_map_keep(&by_kind, kind, denial);
+            lq_array_add(&denials, &denial, arena);
+        }
+    }
+    for (size_t i = 0; i < denials.count; ++i) {
+        const struct denial *const denial = lq_array_pointer(&denials, i);
+
+        (void)lq_session_refuse(session, "%s%s%s", denial->text,
+                                denial->others.count > 0 ? "; likewise " : "",
+                                lq_few_text(&denial->others, arena));
+    }
+}
+
 static enum lq_status run_probes(struct lq_session *session,
                                  const struct lq_array *requests)
 {
@@ -121,19 +178,12 @@ static enum lq_status run_probes(struct lq_session *session,
         batch.answers ? session->control->run(session->control, &batch)
                       : LQ_NOMEM;
 
-    for (size_t i = 0; i < batch.count && status == LQ_OK; ++i) {
-        /* topic permissions come last, and need not allow LQ_UNUSED_KEY */
-        if (batch.answers[i].code == AMQP_ACCESS_REFUSED &&
-            !(batch.answers[i].text &&
-              strstr(batch.answers[i].text,
-                     "access to topic '" LQ_UNUSED_KEY))) {
-            (void)lq_session_refuse(
-                session, "%s",
-                lq_reason_text(&batch.requests[i], &batch.answers[i], arena));
-        }
+    if (status != LQ_OK) {
+        return status;
     }
-    return status == LQ_OK && lq_session_is_cancelled(session) ? LQ_REFUSED
-                                                               : status;
+    refuse_denied(session, &batch);
+    return lq_arena_status(arena, lq_session_is_cancelled(session) ? LQ_REFUSED
+                                                                   : LQ_OK);
 }
 
 enum lq_status lq_preflight_exchanges(struct lq_session *session,
@@ -170,8 +220,10 @@ enum lq_status lq_preflight_exchanges(struct lq_session *session,
 
 /* The broker checks the permission before it finds that a queue is missing. */
 static enum lq_status check_readable(struct lq_session *session,
-                                     const struct lq_replaced *item)
+                                     const struct lq_replaced *item,
+                                     struct lq_few *denied)
 {
+    struct lq_arena *const arena = session->diags->arena;
     const struct lq_queue *const queue = item->planned[LQ_TEMPORARY];
     struct lq_answer answer = {.code = 0};
     enum lq_status status = LQ_OK;
@@ -182,9 +234,7 @@ static enum lq_status check_readable(struct lq_session *session,
     }
     status = lq_consumer_start(session->consumer, queue->name, 1, &answer);
     if (answer.code == AMQP_ACCESS_REFUSED) {
-        (void)lq_session_refuse(
-            session, "queue '%s': the user" LQ_NEEDS_PERMISSION "read it",
-            queue->name);
+        lq_few_add(denied, lq_format(arena, "queue '%s'", queue->name));
     }
     return status == LQ_OK ? lq_consumer_let_go(session->consumer, &answer)
                            : status;
@@ -195,6 +245,7 @@ static enum lq_status check_permissions(struct lq_session *session,
 {
     struct lq_replaced *const *const items = migration->replaced.items;
     struct lq_array requests;
+    struct lq_few unreadable = {.count = 0};
     enum lq_status status = LQ_OK;
 
     lq_array_init(&requests, sizeof(struct lq_request));
@@ -203,7 +254,13 @@ static enum lq_status check_permissions(struct lq_session *session,
                    session);
         add_probes(&requests, items[i], items[i]->planned[LQ_TEMPORARY],
                    session);
-        status = check_readable(session, items[i]);
+        status = check_readable(session, items[i], &unreadable);
+    }
+    if (unreadable.count > 0) {
+        (void)lq_session_refuse(session,
+                                "%s: the user" LQ_NEEDS_PERMISSION "read %s",
+                                lq_few_text(&unreadable, session->diags->arena),
+                                lq_it_or_them(unreadable.count));
     }
     return status == LQ_OK ? run_probes(session, &requests) : status;
 }

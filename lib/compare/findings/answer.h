@@ -127,4 +127,8 @@ const char *lq_answer_words(const struct lq_answer *answer);
 /* What it means that the external exchange or queue of a request is missing. */
 const char *lq_absence_text(const struct lq_request *request);
 
+/* The permission that a refused request needs, such as "configure". */
+const char *lq_denied_permission(const struct lq_request *request,
+                                 const struct lq_refusal *refusal);
+
 #endif

@@ -118,6 +118,15 @@ static const char *usual_permission(const struct lq_request *request,
     return "configure, write or read";
 }
 
+const char *lq_denied_permission(const struct lq_request *request,
+                                 const struct lq_refusal *refusal)
+{
+    /* to look, any permission is enough, though the broker names the first */
+    return refusal->permission && !lq_is_check(request)
+               ? refusal->permission
+               : usual_permission(request, refusal);
+}
+
 const char *lq_denied_difference(const struct lq_request *request,
                                  const struct lq_answer *answer,
                                  struct lq_arena *arena, const char **advice)
@@ -174,15 +183,11 @@ const char *lq_reason_text(const struct lq_request *request,
     }
     if (answer->code == AMQP_ACCESS_REFUSED &&
         lq_refusal_parse(text, arena, &refusal) == LQ_OK) {
-        /* to look, any permission is enough, though the broker names the first
-         */
         return lq_format(
             arena,
             "%s: user '%s'" LQ_NEEDS_PERMISSION "%s %s '%s' in vhost '%s'",
             what, lq_shown(arena, refusal.user),
-            refusal.permission && !lq_is_check(request)
-                ? refusal.permission
-                : usual_permission(request, &refusal),
+            lq_denied_permission(request, &refusal),
             refusal.exchange ? "exchange" : "queue",
             lq_shown(arena, refusal.name), lq_shown(arena, refusal.vhost));
     }
