@@ -65,6 +65,21 @@ static size_t count_records(const struct lilyq *run, enum lq_result result)
     return count;
 }
 
+static size_t set_record_count(const struct lilyq *run)
+{
+    return count_records(run, LQ_CREATED) + count_records(run, LQ_UPDATED) +
+           count_records(run, LQ_PENDING);
+}
+
+/* Of the last replay, or else of the last rollback. */
+static struct info_value no_consumer_count(const struct lilyq *run)
+{
+    if (run->steps.rollback && !run->dlq.job.targets) {
+        return number(true, run->steps.deserted);
+    }
+    return number(run->dlq.job.targets, run->dlq.job.no_consumer);
+}
+
 static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
 {
     const struct lq_topology *const plan = lq_session_plan(run);
@@ -93,9 +108,7 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_VHOST_COUNT:
         return number(vhost_count(run) > 0, vhost_count(run));
     case LILYQ_INFO_SET_RECORD_COUNT:
-        return number(true, count_records(run, LQ_CREATED) +
-                                count_records(run, LQ_UPDATED) +
-                                count_records(run, LQ_PENDING));
+        return number(true, set_record_count(run));
     case LILYQ_INFO_RECORD_CONFLICT_COUNT:
         return number(true, count_records(run, LQ_CONFLICT) +
                                 count_records(run, LQ_FAILED));
@@ -160,9 +173,7 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_NOT_RETURNED_COUNT:
         return number(targets, targets ? targets->left.count : 0);
     case LILYQ_INFO_NO_CONSUMER_COUNT:
-        return run->steps.rollback && !targets
-                   ? number(true, run->steps.deserted)
-                   : number(targets, dlq->job.no_consumer);
+        return no_consumer_count(run);
     case LILYQ_INFO_COPY:
         return text(dlq->job.copy);
     case LILYQ_INFO_DONE_BEFORE_COUNT:
