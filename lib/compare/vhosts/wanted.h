@@ -34,7 +34,7 @@ struct lq_wanted {
     struct lq_vhost first;              /* zeroed without a plan */
     const struct lq_removals *removals; /* each plan has them too */
     const char *home_vhost; /* of objects that name none, among several */
-    const struct lq_records *records; /* NULL without the whole file */
+    const struct lq_records *records;       /* NULL without the whole file */
     struct lq_definitions_summary left_out; /* zeroed without `entries_only` */
 };
 
