@@ -505,6 +505,17 @@ def takes_deleted_queues_out_of_the_policies(test):
     assert test.vhost.topology() == first
 
 
+def leaves_policies_that_only_look_temporary(test):
+    ended = policy("lilyq-dlq-classic", "(?!)", message_ttl=9000)
+    lilyq(test, {"policies": [ended]}, "apply", owner="post")
+    dated = policy("lilyq-dlq-202701", "^later$", message_ttl=9000)
+    lilyq(test, {"policies": [dated]}, "apply", owner=None)
+    lilyq(test, ENTRIES, "apply", "--policies")
+    lilyq(test, JOBS_ENTRY, "sync", "--yes", "--policies", status=3)
+    assert "audit" not in queues(test)
+    assert len(broker.api("GET", f"policies/{test.vhost.name}")) == 2
+
+
 def narrows_a_policy_beside_that_of_another_owner(test):
     def deploy_as(owner, *names):
         file = "".join(entry(name, queue_type="quorum", retry_attempts=0) for name in names)
@@ -910,6 +921,7 @@ CASES = [
     (hands_a_queue_to_another_owner,),
     (refuses_to_overwrite_the_policy_of_another_owner,),
     (changes_a_shared_policy,),
+    (leaves_policies_that_only_look_temporary,),
     *((warns_of_a_ttl_for_the_queues_of_another_owner, kind)
       for kind in ("policy", "operator policy")),
     (warns_when_a_deletion_uncovers_a_policy,),

@@ -142,7 +142,7 @@ static bool is_listed_own_policy(const struct lq_prune_case *about,
  * Whether the entries may need a policy only during a run: the copy that an
  * interrupted update has left, a policy that a run has ended, or a further
  * policy that this run creates, for the names of former and new queues
- * together.
+ * together. A policy on another owner's list is left to that owner.
  */
 static bool may_be_temporary(const struct lq_prune_case *about,
                              const struct lq_live_policy *policy,
@@ -151,13 +151,15 @@ static bool may_be_temporary(const struct lq_prune_case *about,
     struct lq_arena *const arena = about->live->arena;
     const struct lq_policy_slot slot = lq_policy_slot_of(policy->name);
 
-    if (!about->policies || slot.kind == LQ_POLICY_DEFINED) {
+    if (!about->policies || slot.kind == LQ_POLICY_DEFINED ||
+        lq_other_owner(about->live, about->plan->owner,
+                       lq_line_of(LQ_LINE_POLICY, policy->name, arena))) {
         return false;
     }
     if (about->listed) {
         return lq_map_get(about->listed, lq_step_id(deletion, arena)) != NULL;
     }
-    if (slot.index >= LQ_POLICY_COPY_INDEX ||
+    if (lq_name_is_policy_copy(policy->name) ||
         lq_str_equal(policy->pattern, LQ_ENDED_PATTERN)) {
         return true;
     }

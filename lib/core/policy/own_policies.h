@@ -12,6 +12,9 @@
 /* Added to a policy's index to number the copy that covers it in an update. */
 #define LQ_POLICY_COPY_INDEX 100000
 
+/* A higher number in a name is somebody's date or duration, and no index. */
+#define LQ_POLICY_COPY_INDEX_MAX 109999
+
 /*
  * Own policies apply to "queues", since RabbitMQ before 3.12 knows no finer
  * word; each pattern matches queues of one type only.
@@ -83,7 +86,9 @@ struct lq_policy_slot lq_policy_slot_of(const char *name);
 /* Whether a name is that of the temporary copy of an own policy. */
 static inline bool lq_name_is_policy_copy(const char *name)
 {
-    return lq_policy_slot_of(name).index >= LQ_POLICY_COPY_INDEX;
+    const size_t index = lq_policy_slot_of(name).index;
+
+    return index >= LQ_POLICY_COPY_INDEX && index <= LQ_POLICY_COPY_INDEX_MAX;
 }
 
 /* Whether the topology has a quorum DLQ that lilyq-dlq could be for. */
