@@ -505,6 +505,18 @@ def takes_deleted_queues_out_of_the_policies(test):
     assert test.vhost.topology() == first
 
 
+def advises_an_owner_for_a_rename_with_policies(test):
+    old, new = (entry(name, queue_type="quorum", retry_attempts=1) for name in ("mail", "post"))
+    rename = ("sync", "--yes", "--policies", "--rename", "mail=post")
+    lilyq(test, old, "apply", "--policies", owner=None)
+    refusal = lilyq(test, new, *rename, owner=None, status=4)
+    assert "first apply the former file with an owner" in refusal.stderr, refusal
+    lilyq(test, old, "apply", "--policies")
+    lilyq(test, new, *rename)
+    lilyq(test, new, "diff", "--policies")
+    assert not any(name.startswith("mail") for name in queues(test))
+
+
 def leaves_policies_that_only_look_temporary(test):
     ended = policy("lilyq-dlq-classic", "(?!)", message_ttl=9000)
     lilyq(test, {"policies": [ended]}, "apply", owner="post")
@@ -921,6 +933,7 @@ CASES = [
     (hands_a_queue_to_another_owner,),
     (refuses_to_overwrite_the_policy_of_another_owner,),
     (changes_a_shared_policy,),
+    (advises_an_owner_for_a_rename_with_policies,),
     (leaves_policies_that_only_look_temporary,),
     *((warns_of_a_ttl_for_the_queues_of_another_owner, kind)
       for kind in ("policy", "operator policy")),

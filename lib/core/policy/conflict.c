@@ -148,7 +148,9 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met)
                 "also in force for %s, which the plan does not have; use "
                 "'--policy-name' if the queue belongs to another "
                 "topology, else first delete the queue by a sync with "
-                "'--no-policies --against FILE' and no other policy option",
+                "'--no-policies --against FILE' and no other policy option; "
+                "to rename its entry instead, first apply the former file "
+                "with an owner, and keep that owner",
                 queues));
     } else if (met->kind == LQ_POLICY_LEFTOVER) {
         lq_warning(
@@ -283,7 +285,7 @@ static void judge_stranger(struct lq_judge *judge,
     if (!met.other || !lq_policy_is_own(&judge->future, met.other)) {
         return;
     }
-    /* only a renamed classic DLQ leaves a pattern early, which is harmless */
+    /* a renamed classic DLQ leaves its pattern early, but is the plan's own */
     if (lq_is_of_renamed_entry(&judge->names, judge->live, queue->name)) {
         return;
     }
