@@ -321,7 +321,7 @@ static void roll_back(struct lq_migrate_job *job,
     lq_hooks_notice(job->session->hooks,
                     undoes_steps(job, execution)
                         ? "cannot finish; rolling back"
-                        : "making sure that every queue is in service");
+                        : "checking the queues after the failure");
     lq_roll_back(&rollback);
     end_hold(job, &rollback.hold);
     if (!lq_exchanges_are_bound(&job->exchanges)) {
