@@ -946,9 +946,10 @@ CASES = [
       for cause in ("damaged", "is damaged", "format 2")),
     (saved_steps_hold_the_owner,),
     (needs_only_the_printed_permissions,),
-    *((follows_a_whole_file, command) for command in ("apply", "sync --yes")),
     (splits_a_long_list,),
 ]
+# A whole file reads the lists of all virtual hosts, and other cases damage theirs.
+ALONE = [(follows_a_whole_file, command) for command in ("apply", "sync --yes")]
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(CASES))
+    raise SystemExit(run_cases(CASES, alone=ALONE))
