@@ -70,6 +70,9 @@ def play(scenario, test, log):
         log.append(test.lilyq.run(*words))
     if words[0] == "migrate" and log[-1].status == DONE:  # it leaves the deletions
         log.append(test.lilyq.run("sync", "--yes", *files))
+    if scenario.edit == table.LEAVES_POLICIES and log[-1].status == DRIFT:
+        advice = re.search("sync deletes it with '(.*?)'", log[-1].stderr)[1]
+        log.append(test.lilyq.run("sync", "--yes", *advice.split(), *files))
     diff = test.lilyq.run("diff", *files)
     if log[-1].status != DONE or diff.status != DONE:
         yield "in sync", f"{log[-1]}\n{diff.stdout}"

@@ -131,6 +131,11 @@ def long_entries(letters, **keys):
 
 QUORUM = {"queue_type": "quorum"}
 
+# The former policies conflict with no other, so sync deletes them only on request.
+LEAVES_POLICIES = Edit(
+    "without an owner, the only quorum entry changes its type", None,
+    {"mail": {"queue_type": "classic"}}, {"broker": {"owner": None}, "mail": QUORUM})
+
 # Edits that create or end one of lilyq's own policies. `given` has all of the first entries.
 POLICY_EDITS = [
     *edits_of_only_entry("classic", "quorum"),
@@ -139,6 +144,9 @@ POLICY_EDITS = [
          {"mail": QUORUM, "news": {"queue_type": "classic"}}, {"mail": {}, "news": QUORUM}),
     Edit("one quorum entry goes, and the other becomes classic", None,
          {"mail": None, "news": {"queue_type": "classic"}}, {"mail": QUORUM, "news": QUORUM}),
+    Edit("one classic entry goes, and the other becomes quorum", None,
+         {"mail": None, "news": QUORUM}, {"mail": {}, "news": {}}),
+    LEAVES_POLICIES,
     Edit("without an owner, the only classic entry changes its type", None,
          {"mail": QUORUM}, {"broker": {"owner": None}, "mail": {}}),
     *(Edit(f"without an owner, a {kind} entry is renamed", None,

@@ -1,6 +1,7 @@
 /* Decides what to do about each policy of a job. Does no I/O. */
 #include "change/apply/policies.h"
 
+#include "change/apply/former_policies.h"
 #include "compare/findings/answer.h"
 #include "compare/findings/compare.h"
 #include "compare/findings/overwrites.h"
@@ -8,7 +9,6 @@
 #include "core/model/violations.h"
 #include "core/policy/during.h"
 #include "core/policy/retained.h"
-#include "core/state/owners.h"
 #include "core/state/planned.h"
 
 #include <string.h>
@@ -108,77 +108,6 @@ static void check_name(struct lq_policy_job *job, size_t index)
     }
 }
 
-/* Whether a policy would keep one of `own` from being in force for a queue. */
-static bool is_rival(const struct lq_live_policy *policy,
-                     const struct lq_own_policies *own,
-                     const struct lq_live *live)
-{
-    struct lq_regex *const pattern =
-        lq_regex_compile(policy->pattern, live->arena);
-    const struct lq_winner alone = {.policy = policy};
-    enum lq_meeting_kind kind = LQ_POLICY_MAYBE;
-
-    for (size_t i = 0; i < own->count; ++i) {
-        const struct lq_policy *const wanted = &own->list[i];
-        const enum lq_target target = wanted->kind == LQ_POLICY_DLQ_CLASSIC
-                                          ? LQ_TARGET_CLASSIC
-                                          : LQ_TARGET_QUORUM;
-
-        if (lq_policy_applies(live, policy, target) == LQ_MATCH_NO ||
-            !lq_rival_of(&alone, lq_policy_once_set(wanted, NULL, live->arena),
-                         &kind)) {
-            continue;
-        }
-        for (size_t k = 0; k < wanted->queue_count; ++k) {
-            if (lq_regex_match(pattern, wanted->queues[k]->name) ==
-                LQ_MATCH_YES) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-/*
- * Appends to `own` each former policy of the entries that is a rival of its
- * successor, with a pattern that matches nothing. So the last queue leaves a
- * policy as the others did, with the same checks. Only a prune deletes it.
- */
-static void end_former_policies(const struct lq_topology *plan,
-                                const struct lq_live *live,
-                                struct lq_own_policies *own)
-{
-    struct lq_arena *const arena = live->arena;
-    struct lq_array list = {.item_size = sizeof(struct lq_policy)};
-    struct lq_map wanted = {.arena = arena};
-
-    for (size_t i = 0; i < plan->policy_count; ++i) {
-        lq_map_keep(&wanted, plan->policies[i].name, plan);
-    }
-    for (size_t i = 0; i < own->count; ++i) {
-        lq_map_keep(&wanted, own->list[i].name, plan);
-        lq_array_add(&list, &own->list[i], arena);
-    }
-    for (size_t i = 0; i < live->policies.count && !arena->failed; ++i) {
-        const struct lq_live_policy *const at =
-            lq_live_policy_at(&live->policies, i);
-
-        if (lq_own_policies_had(own, at->name) &&
-            !lq_map_get(&wanted, at->name) &&
-            !lq_other_owner(live, plan->owner,
-                            lq_line_of(LQ_LINE_POLICY, at->name, arena)) &&
-            is_rival(at, own, live)) {
-            struct lq_policy ended = lq_planned_policy_of(at, arena);
-
-            ended.kind = lq_policy_slot_of(at->name).kind;
-            ended.pattern = LQ_ENDED_PATTERN;
-            lq_array_add(&list, &ended, arena);
-        }
-    }
-    own->list = list.items;
-    own->count = list.count;
-}
-
 enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_topology *plan,
                                      const struct lq_policy_wants *wants,
@@ -212,7 +141,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         status = lq_own_policies_for(job->topology, &learnt, &future,
                                      job->diags, &own);
         if (status == LQ_OK) {
-            end_former_policies(learnt.files, &future, &own);
+            lq_end_former_policies(learnt.files, &future, &own);
         }
     }
     list = lq_alloc_array(arena, first + own.count, sizeof(*list));

@@ -1,6 +1,7 @@
 /* What a change of policies gives to another team's queues, or takes away. */
 #include "change/loss/neighbour_limits.h"
 
+#include "change/apply/former_policies.h"
 #include "compare/findings/overwrites.h"
 #include "core/base/text.h"
 #include "core/policy/transition.h"
@@ -192,11 +193,60 @@ static void refuses_to_take_a_policy_from_another_owner(void **state)
     }
 }
 
+static void ends_an_equal_policy_that_no_other_queue_needs(void **state)
+{
+    static const struct {
+        const char *pattern; /* of 'lilyq-dlq-classic' */
+        bool has_external;   /* the files have 'left' as an external queue */
+        size_t ended;
+    } rows[] = {
+        {"^mine\\z", false, 1},          {"^(mine|left)\\z", false, 1},
+        {"^(mine|left)\\z", true, 0},    {"^(mine|both)\\z", false, 0},
+        {"^(mine|theirs)\\z", false, 0}, {"^(mine|unlisted)\\z", false, 0},
+        {"^left\\z", false, 0},          {"^mine", false, 0},
+    };
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    const struct lq_live wanted =
+        vhost_with("lilyq-dlq mine,0,message-ttl=9", arena);
+    struct lq_policy next =
+        lq_planned_policy_of(lq_live_policy_at(&wanted.policies, 0), arena);
+    const struct lq_queue *const mine = shop_plan().queues;
+    struct lq_binding external = {.source = "events",
+                                  .destination = "left",
+                                  .routing_key = "left",
+                                  .ownership = LQ_EXTERNAL};
+
+    next.kind = LQ_POLICY_DLQ;
+    next.queues = &mine;
+    next.queue_count = 1;
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        struct lq_live live =
+            vhost_with(lq_format(arena, "lilyq-dlq-classic %s,0,message-ttl=9",
+                                 rows[i].pattern),
+                       arena);
+        const struct lq_topology files = {.owner = "shop",
+                                          .bindings = &external,
+                                          .binding_count =
+                                              rows[i].has_external};
+        struct lq_own_policies own = {.list = &next, .count = 1};
+
+        put_queue(&live, "left", "classic", "");
+        add_list(&live, "shop", "queue mine,queue both,queue left");
+        add_list(&live, "post", "queue theirs,queue both");
+        lq_end_former_policies(&files, &live, &own);
+        if (own.count != 1 + rows[i].ended) {
+            fail_msg("row %zu: %zu policies", i, own.count);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(warns_of_a_limit_that_newly_reaches_a_neighbour),
         TEST(refuses_to_take_a_policy_from_another_owner),
+        TEST(ends_an_equal_policy_that_no_other_queue_needs),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
