@@ -81,7 +81,9 @@ enum exit_code definitions_prepare(struct invocation *invocation,
                    ? EXIT_DONE
                    : EXIT_INVALID;
     }
+    /* '--dlq' needs no entry, and may mean a queue in any vhost of the file */
     if (!option_applies(invocation->command, &from_vhost_option) &&
+        !option_text(invocation, &option_dlq) &&
         !option_named(invocation, "to-quorum")) {
         /* a file whose entries are invalid may have left the run without any */
         if (input_has_entries(invocation) || lilyq_error_count(run) > 0) {

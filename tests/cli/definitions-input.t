@@ -176,6 +176,8 @@ beside_entries '{"policies": [{"name": "p", "pattern": ".", "definition": {"max-
 beside_entries '{"vhosts": [{"name": "/"}], "users": [{"name": "a", "tags": []}]}'
 beside_entries '{"exchanges": [{"name": "a", "type": "topic", "vhost": "x"},'\
 ' {"name": "a", "type": "topic", "vhost": "y"}]}' permissions
+run "$lilyq" dlq show --dlq dead both --url "amqp://$closed"
+like "$status $err" '^2 .*--vhost' '--dlq does not guess among the virtual hosts of a file'
 echo '{"lilyq_owner": "mail", "queues": [{"name": "a", "vhost": "shop"}]}' >both/more.json
 is "$("$lilyq" permissions -q both)" "$("$lilyq" permissions -q both/lilyq.ini --owner mail --vhost shop)" \
     'the file gives the entries its owner and its virtual host'
