@@ -180,11 +180,9 @@ static bool is_superseded(const struct lq_live_policy *policy,
                           const struct lq_own_policies *own,
                           const struct lq_live *live)
 {
-    struct lq_arena *const arena = live->arena;
-    const struct lq_map present = lq_policy_index(live, arena);
-    struct lq_regex *const pattern = lq_regex_compile(policy->pattern, arena);
-    struct lq_map successors = {.arena = arena}; /* patterns, by queue */
-
+    if (!lq_own_policies_had(own, policy->name)) {
+        return false;
+    }
     for (size_t i = 0; i < plan->policy_count; ++i) {
         if (lq_str_equal(plan->policies[i].name, policy->name)) {
             return false;
@@ -195,6 +193,11 @@ static bool is_superseded(const struct lq_live_policy *policy,
             return false;
         }
     }
+    struct lq_arena *const arena = live->arena;
+    const struct lq_map present = lq_policy_index(live, arena);
+    struct lq_regex *const pattern = lq_regex_compile(policy->pattern, arena);
+    struct lq_map successors = {.arena = arena}; /* patterns, by queue */
+
     for (size_t i = 0; i < own->count; ++i) {
         const struct lq_policy *const wanted = &own->list[i];
         const struct lq_live_policy *const set =
@@ -215,7 +218,7 @@ static bool is_superseded(const struct lq_live_policy *policy,
             return false;
         }
     }
-    return lq_own_policies_had(own, policy->name);
+    return true;
 }
 
 enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
