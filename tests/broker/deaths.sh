@@ -75,6 +75,7 @@ kill_run() {
 }
 
 finish() {
+    local -r deadline=$((SECONDS + patience))
     local arguments
     arrange
     run "$lilyq" dlq "$verb" --url "$url" "${arguments[@]}"
@@ -83,6 +84,12 @@ finish() {
         pause 1
         run "$lilyq" dlq "$verb" --url "$url" "${arguments[@]}"
     fi
+    # the advice for a quorum queue that does not show all its messages yet
+    while [[ $err == *'recovering: repeat the command'* ]] && ((SECONDS < deadline)); do
+        printf '%s\n' "$out" "$err" >>"$seen"
+        pause 1
+        run "$lilyq" dlq "$verb" --url "$url" "${arguments[@]}"
+    done
     printf '%s\n' "$out" "$err" >>"$seen"
     ((status == 0)) && ((++finished)) && return
     diag "$verb: another run ended with $status: $err"
