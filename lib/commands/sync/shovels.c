@@ -128,7 +128,7 @@ static enum lq_status count_shovel(struct lq_session *session,
                                    const struct lq_consumers *consumers,
                                    struct lq_live_queue *queue)
 {
-    uint64_t shovels = 0;
+    uint32_t shovels = 0;
     bool has_application = false;
     enum lq_status status = LQ_OK;
 

@@ -70,6 +70,8 @@ struct lq_live_queue {
     bool count_lags : 1;     /* diff has only statistics, whatever its type */
     bool down : 1; /* the broker says so, or most of its members are offline */
     bool leaderless : 1; /* a quorum queue that is known to have no leader */
+    /* Its consumers on the broker that are shovels; set as `old_name` is. */
+    uint32_t shovels;
     struct lq_live_arguments arguments;
     uint64_t messages;
     uint64_t consumers;
@@ -80,7 +82,6 @@ struct lq_live_queue {
     const struct lq_array *members;
     /* Only where `live` shows what steps will leave: see steps/deployed.h. */
     const char *old_name; /* under which the broker has its messages; or NULL */
-    uint64_t shovels;     /* its consumers on the broker that are shovels */
 
     const char *policy; /* in force, by name; NULL: none, or not shown */
     const char *operator_policy; /* the same */
