@@ -12,6 +12,10 @@
 #define MATCH_LIMIT 50000
 #define LENGTH_LIMIT ((size_t)64 * 1024)
 
+/* Bytes that stand for themselves in a pattern. */
+#define PLAIN_BYTES \
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_:/"
+
 /* The size of a table of PCRE2; all versions have the same layout. */
 #define CLASSES_SIZE ((size_t)1088)
 
@@ -81,6 +85,8 @@ struct lq_regex {
     pcre2_code *code;
     pcre2_code *latin1; /* the same with Latin-1 classes, once it is needed */
     bool spent;         /* it took too many steps */
+    bool matches_all;   /* it is ".*", the usual pattern of a general policy */
+    const char *only_name; /* see find_only_name(); `code` is then NULL */
 };
 
 struct lq_pcre {
@@ -157,14 +163,40 @@ static size_t find_start(const char *text)
 {
     const size_t length =
         *text == '^' && !strchr(text, '|')
-            ? strspn(text + 1, "abcdefghijklmnopqrstuvwxyz"
-                               "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_:/")
+            ? strspn(text + 1, PLAIN_BYTES)
             : 0;
     const char *const next = length ? text + 1 + length : text;
 
     return length == 0 || strchr("$.", *next) || strncmp(next, "\\.", 2) == 0
                ? length
                : length - 1;
+}
+
+/* The name in a pattern for a single queue, such as ^orders\.new$; or NULL. */
+static const char *find_only_name(const char *text, struct lq_arena *arena)
+{
+    char name[UINT8_MAX]; /* no name is longer */
+    size_t length = 0;
+
+    if (*text++ != '^') {
+        return NULL;
+    }
+    while (*text && length < sizeof(name) &&
+           (strchr(PLAIN_BYTES, *text) || lq_has_prefix(text, "\\."))) {
+        text += *text == '\\';
+        name[length++] = *text++;
+    }
+    return length > 0 && lq_str_equal(text, "$") ? lq_copy(arena, name, length)
+                                                 : NULL;
+}
+
+/* '$' also matches before a line break that ends the name. */
+static bool is_only_name(const struct lq_regex *regex, const char *name)
+{
+    const size_t length = strlen(regex->only_name);
+
+    return strncmp(name, regex->only_name, length) == 0 &&
+           (!name[length] || lq_str_equal(name + length, "\n"));
 }
 
 static void free_pattern(void *data)
@@ -187,9 +219,14 @@ struct lq_regex *lq_regex_compile(const char *text, struct lq_arena *arena)
     if (strstr(text, "\xC0\x80") || strlen(text) > LENGTH_LIMIT) {
         return NULL;
     }
+    regex->only_name = find_only_name(text, arena);
+    if (regex->only_name) {
+        return regex;
+    }
     regex->pcre = pcre;
     regex->text = lq_pattern_for_pcre2(text, arena);
     regex->start = find_start(regex->text);
+    regex->matches_all = lq_str_equal(text, ".*");
     regex->code = compile_with(regex, pcre->plain);
     return regex->code ? regex : NULL;
 }
@@ -238,6 +275,12 @@ enum lq_match lq_regex_match(struct lq_regex *regex, const char *name)
     enum lq_match found = LQ_MATCH_UNKNOWN;
     struct lq_pcre *pcre = NULL;
 
+    if (regex && regex->matches_all) {
+        return LQ_MATCH_YES;
+    }
+    if (regex && regex->only_name) {
+        return is_only_name(regex, name) ? LQ_MATCH_YES : LQ_MATCH_NO;
+    }
     if (regex && strncmp(name, regex->text + 1, regex->start) != 0) {
         return LQ_MATCH_NO;
     }

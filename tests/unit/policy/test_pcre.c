@@ -235,9 +235,37 @@ static void survives_any_failed_allocation_of_the_arena(void **state)
     }
 }
 
+/* In a group, the same pattern goes to PCRE2. */
+static void matches_simple_patterns_as_pcre2_does(void **state)
+{
+    static const char *const patterns[] = {
+        ".*", "^a$", "^a\\.b$", "^a.b$", "^a\\$", "^a\\\\.b$", "^a", "a$",
+        "^$", "^a$$", "^a?$", "^a|b$"};
+    static const char *const names[] = {
+        "", "a", "A", "a\n", "a\n\n", "a\r", "\na", "a.b", "axb", "a\\.b",
+        "a.b.c", "a$", "ba", "a\xC3\xA4"};
+    struct lq_arena arena;
+
+    (void)state;
+    lq_arena_init(&arena);
+    for (size_t i = 0; i < COUNT(patterns); ++i) {
+        struct lq_regex *const plain = lq_regex_compile(patterns[i], &arena);
+        struct lq_regex *const grouped =
+            lq_regex_compile(lq_format(&arena, "(%s)", patterns[i]), &arena);
+
+        assert_non_null(grouped);
+        for (size_t k = 0; k < COUNT(names); ++k) {
+            assert_int_equal(lq_regex_match(plain, names[k]),
+                             lq_regex_match(grouped, names[k]));
+        }
+    }
+    lq_arena_free(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(matches_simple_patterns_as_pcre2_does),
         TEST(matches_anywhere_in_a_name),
         TEST(knows_how_a_name_must_begin),
         TEST(matches_names_as_bytes),
