@@ -46,7 +46,8 @@ struct lint_printer {
     const struct lilyq_lint_style *style;
     size_t counts[LQ_LINT_CODE_COUNT]; /* of what is not ignored */
     const char *told[LQ_LINT_CODE_COUNT]; /* the last advice, or NULL */
-    struct lq_map groups; /* struct finding_group by severity and text */
+    /* struct finding_group, by severity and text */
+    struct lq_map groups[LQ_LINT_SEVERITY_COUNT];
 };
 
 #define NAMED_MAX 5
@@ -61,17 +62,17 @@ struct finding_group {
 static struct finding_group *group_of(struct lint_printer *printer,
                                       const struct lq_lint_finding *finding)
 {
+    struct lq_map *const groups = &printer->groups[finding->severity];
     struct finding_group *group = NULL;
     const char *key = NULL;
 
     if (!finding->queue || finding->reason) {
         return NULL;
     }
-    key = lq_format(printer->arena, "%u %s", (unsigned)finding->severity,
-                    lq_in_vhost(printer->arena, finding->vhost, finding->text));
-    group = lq_map_get(&printer->groups, key);
+    key = lq_in_vhost(printer->arena, finding->vhost, finding->text);
+    group = lq_map_get(groups, key);
     if (!group && (group = lq_alloc(printer->arena, sizeof(*group)))) {
-        (void)lq_map_keep(&printer->groups, key, group);
+        (void)lq_map_keep(groups, key, group);
     }
     return group;
 }
@@ -193,7 +194,9 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
     struct lint_printer printer = {
         .arena = arena, .report = report, .style = style};
 
-    lq_map_init(&printer.groups, arena);
+    for (size_t i = 0; i < LQ_LINT_SEVERITY_COUNT; ++i) {
+        lq_map_init(&printer.groups[i], arena);
+    }
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const finding = lq_lint_at(report, i);
         struct finding_group *const group = group_of(&printer, finding);

@@ -142,8 +142,8 @@ static struct lq_array find_shared_keys(const struct lint_input *input,
 /* What lq_lint_under_ties() passes to the lints of a vhost. */
 struct vhost_job {
     const struct lint_input *input;
-    const struct lq_vhost *vhost;      /* NULL: that of the source */
-    const struct lq_vhost_lint *check; /* for lint_graph() */
+    const struct lq_vhost *vhost; /* NULL: that of the source */
+    struct lq_vhost_lint *check;  /* for lint_graph() */
 };
 
 /* Lints entries on a source, which `live` shows with the entries' policies. */
@@ -432,13 +432,15 @@ static enum lq_status lint_graph(const void *context,
     if (live != check.graph->live) {
         struct lq_queue_graph *const graph = lq_alloc(arena, sizeof(*graph));
 
-        if (!graph || lq_queue_graph_build(live, arena, graph) != LQ_OK) {
+        if (!graph || lq_queue_graph_build_like(live, &check.graph->policies,
+                                                arena, graph) != LQ_OK) {
             return LQ_NOMEM;
         }
         check.graph = graph;
     }
     const enum lq_status status = lq_lint_vhost(&check, out);
 
+    job->check->has_valid_objects = check.has_valid_objects;
     if (status != LQ_OK || !job->vhost ||
         job->vhost->entries->logical_count == 0) {
         return status;

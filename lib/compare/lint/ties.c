@@ -171,20 +171,36 @@ struct merged_finding {
     enum lilyq_severity worst;
     size_t first;    /* the first report with that severity */
     uint64_t orders; /* that have that severity */
+    enum lq_lint_code code;
+    unsigned line;
+    struct merged_finding *next; /* under the same key of the map */
 };
 
 /* The merged finding of the same code and subject; NULL: out of memory. */
 static struct merged_finding *merged_of(struct lq_map *all,
                                         const struct lq_lint_finding *finding)
 {
-    struct merged_finding *const added = lq_alloc(all->arena, sizeof(*added));
     /* the text on a queue may name a policy, whichever is in force */
     const char *const key =
-        lq_format(all->arena, "%u %u %s\n%s", (unsigned)finding->code,
-                  finding->place.line, finding->group ? finding->group : "",
-                  finding->queue ? "" : finding->text);
+        finding->queue
+            ? finding->queue
+            : lq_format(all->arena, "%s\n%s",
+                        finding->group ? finding->group : "", finding->text);
+    struct merged_finding *first = lq_map_get(all, key);
+    struct merged_finding **at = &first;
 
-    return added ? lq_map_keep(all, key, added) : NULL;
+    while (*at && ((*at)->code != finding->code ||
+                   (*at)->line != finding->place.line)) {
+        at = &(*at)->next;
+    }
+    if (!*at) {
+        *at = lq_clone(all->arena,
+                       &(struct merged_finding){.code = finding->code,
+                                                .line = finding->place.line},
+                       sizeof(**at));
+        lq_map_keep(all, key, first);
+    }
+    return *at;
 }
 
 /* A policy that wins a tie only in orders of this set, or NULL. */
@@ -231,11 +247,12 @@ static void add_condition(const struct tie_search *search, uint64_t orders,
                   finding->advice);
 }
 
-/* Finds the worst severity of each finding, as a map for merged_of(). */
-static struct lq_map find_worst(const struct tie_search *search)
+/* Lists the struct merged_finding * of each finding of each report, in turn. */
+static struct lq_array find_worst(const struct tie_search *search)
 {
     const struct lq_lint_report *const reports = search->reports.items;
     struct lq_map all = {.arena = search->arena};
+    struct lq_array list = {.item_size = sizeof(void *)};
 
     for (size_t order = 0; order < search->reports.count; ++order) {
         for (size_t i = 0; i < reports[order].findings.count; ++i) {
@@ -243,15 +260,18 @@ static struct lq_map find_worst(const struct tie_search *search)
                 lq_lint_at(&reports[order], i);
             struct merged_finding *const merged = merged_of(&all, at);
 
+            lq_array_add(&list, &merged, search->arena);
             if (merged && (!merged->orders || at->severity > merged->worst)) {
-                *merged = (struct merged_finding){at->severity, order, 0};
+                merged->worst = at->severity;
+                merged->first = order;
+                merged->orders = 0;
             }
             if (merged && at->severity == merged->worst) {
                 merged->orders |= UINT64_C(1) << order;
             }
         }
     }
-    return all;
+    return list;
 }
 
 /* Gives `out` each finding once, from the first order in which it is worst. */
@@ -260,16 +280,23 @@ static void merge(const struct tie_search *search, struct lq_lint_report *out)
     const struct lq_lint_report *const reports = search->reports.items;
     const size_t count = search->reports.count;
     const uint64_t every = UINT64_MAX >> (ORDERS_MAX - count);
-    struct lq_map all = find_worst(search);
+    const struct lq_array all = find_worst(search);
+    size_t next = 0;
 
-    lq_array_init(&out->findings, sizeof(struct lq_lint_finding));
+    if (search->arena->failed) {
+        return;
+    }
+    /* in the room of the first report, never ahead of the finding that is read
+     */
+    out->findings = reports[0].findings;
+    out->findings.count = 0;
     for (size_t order = 0; order < count; ++order) {
         for (size_t i = 0; i < reports[order].findings.count; ++i) {
             struct lq_lint_finding finding = *lq_lint_at(&reports[order], i);
             const struct merged_finding *const merged =
-                merged_of(&all, &finding);
+                lq_array_pointer(&all, next++);
 
-            if (!merged || merged->first != order) {
+            if (merged->first != order) {
                 continue;
             }
             if (merged->orders != every) {

@@ -30,6 +30,9 @@ struct lq_vhost_lint {
     bool is_part; /* of several: a later lint has what is about no vhost */
     bool only_errors;
     bool lacks_routes; /* the file has no list of exchanges, or of bindings */
+    /* Set by a lint that finds no fault in a single object, but for spelling.
+     * A lint under other winners of ties then skips these slow checks. */
+    bool has_valid_objects;
     /* Private to this folder. */
     const struct lq_queue **planned; /* with `input`, for each queue; or NULL */
     struct lq_array shared;          /* as in struct lq_lint_settings */

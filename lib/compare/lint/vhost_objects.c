@@ -19,6 +19,7 @@ struct object_lint {
     struct lq_version oldest; /* that is supported */
     struct lq_map warned;     /* the texts of the plan's warnings */
     struct lq_map refused;    /* the same of LQ063 */
+    bool only_spelling; /* no other check depends on the policies in force */
 };
 
 /* What a finding is about. */
@@ -39,6 +40,7 @@ static void report(const struct object_lint *check,
         subject->queue ? lq_graph_node(check->lint->graph, subject->queue)
                        : NULL;
 
+    check->lint->has_valid_objects &= code == LQ_LINT_MISSPELT_ARGUMENT;
     if (!subject->is_queue) {
         text = lq_format(check->arena, "%s: %s", subject->label, text);
     }
@@ -197,11 +199,13 @@ static void check_queue(struct object_lint *check, const struct lq_queue *queue,
     const struct lq_queue_node *const node =
         lq_graph_node(check->lint->graph, queue->name);
 
-    report_violations(
-        check, &subject,
-        lq_queue_violations(check->broker, queue, type, check->arena),
-        doubt_of(check, lq_queue_violations(check->oldest, queue, type,
-                                            check->arena)));
+    if (!check->only_spelling) {
+        report_violations(
+            check, &subject,
+            lq_queue_violations(check->broker, queue, type, check->arena),
+            doubt_of(check, lq_queue_violations(check->oldest, queue, type,
+                                                check->arena)));
+    }
     check_spelling(check, subject,
                    &(struct lq_spelt){queue->name, false,
                                       node ? node->type : type,
@@ -288,6 +292,9 @@ static void check_input(struct object_lint *check,
             check_queue(check, queue, type ? type : plan->default_queue_type);
         }
     }
+    if (check->only_spelling) {
+        return;
+    }
     for (size_t i = 0; i < plan->binding_count; ++i) {
         if (!plan->bindings[i].logical) {
             check_binding(check, &plan->bindings[i]);
@@ -318,6 +325,9 @@ static void check_live(struct object_lint *check, const struct lq_live *live)
         if (queue.arguments) {
             check_queue(check, &queue, found->type);
         }
+    }
+    if (check->only_spelling) {
+        return;
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_binding *const binding =
@@ -367,6 +377,7 @@ void lq_vhost_check_objects(struct lq_vhost_lint *lint)
     struct lq_diag *const warnings = lint->warnings.items;
     struct object_lint check = {
         .lint = lint,
+        .only_spelling = lint->has_valid_objects,
         .arena = lint->graph->arena,
         .broker = lint->asked.known ? lint->asked : lq_newest_version(),
         .oldest = lq_behaviour_range(LQ_DOES_TESTED).since};
@@ -376,6 +387,7 @@ void lq_vhost_check_objects(struct lq_vhost_lint *lint)
         !may_have_misspelt_route(lint->graph)) {
         return;
     }
+    lint->has_valid_objects = true;
     lq_map_init(&check.warned, check.arena);
     lq_map_init(&check.refused, check.arena);
     for (size_t i = 0; i < lint->warnings.count; ++i) {

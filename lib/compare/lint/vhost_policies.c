@@ -193,7 +193,10 @@ static void check_queue(struct lq_vhost_lint *lint, struct checked_policy *use,
     if (use->is_accounted_for && !lacked && !lacks_limit) {
         return;
     }
-    const enum lq_match match = lq_regex_match(use->pattern, node->queue->name);
+    const enum lq_match match =
+        winner->policy == use->policy
+            ? LQ_MATCH_YES
+            : lq_regex_match(use->pattern, node->queue->name);
     use->is_accounted_for |= match == LQ_MATCH_UNKNOWN;
     if (match != LQ_MATCH_YES) {
         return;

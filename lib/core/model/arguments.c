@@ -98,6 +98,9 @@ bool lq_is_of_other_type(struct lq_version broker, const char *type,
 
 bool lq_is_listed(const char *list, const char *word)
 {
+    if (!strstr(list, word)) {
+        return false; /* the usual answer, and quicker to find */
+    }
     while (*list) {
         const size_t length = strcspn(list, ",");
 

@@ -143,7 +143,8 @@ static int compare(const void *left, const void *right)
 }
 
 static void make_ready(const struct lq_live *live,
-                       const struct lq_array *policies, struct lq_arena *arena,
+                       const struct lq_array *policies,
+                       const struct lq_map *known, struct lq_arena *arena,
                        struct lq_ready_policies *out)
 {
     if (policies->count == 0) {
@@ -159,6 +160,14 @@ static void make_ready(const struct lq_live *live,
 
         item->policy = lq_live_policy_at(policies, i);
         item->index = i;
+        const struct lq_ready_policy *const same =
+            lq_map_get(known, item->policy->name);
+
+        if (same && same->policy == item->policy) {
+            *item = *same;
+            item->index = i;
+            continue;
+        }
         for (int target = 0; target < LQ_TARGET_COUNT; ++target) {
             item->applies[target] =
                 lq_policy_applies(live, item->policy, (enum lq_target)target);
@@ -167,6 +176,7 @@ static void make_ready(const struct lq_live *live,
     }
     qsort(out->items, out->count, sizeof(*out->items), compare);
     lq_map_init(&out->by_name, arena);
+    lq_arena_note(arena, lq_map_reserve(&out->by_name, out->count));
     for (size_t i = 0; i < out->count; ++i) {
         const struct lq_ready_policy *const item = &out->items[i];
 
@@ -180,12 +190,23 @@ enum lq_status lq_policies_init(struct lq_policies *policies,
                                 const struct lq_live *live,
                                 struct lq_arena *arena)
 {
+    return lq_policies_init_like(policies, live, &(struct lq_policies){0},
+                                 arena);
+}
+
+enum lq_status lq_policies_init_like(struct lq_policies *policies,
+                                     const struct lq_live *live,
+                                     const struct lq_policies *known,
+                                     struct lq_arena *arena)
+{
     *policies = (struct lq_policies){
         .live = live,
         .policies.reports = live,
         .operator_policies = {.reports = live, .of_operator = true}};
-    make_ready(live, &live->policies, arena, &policies->policies);
-    make_ready(live, &live->operator_policies, arena,
+    make_ready(live, &live->policies, &known->policies.by_name, arena,
+               &policies->policies);
+    make_ready(live, &live->operator_policies,
+               &known->operator_policies.by_name, arena,
                &policies->operator_policies);
     return lq_arena_status(arena, LQ_OK);
 }

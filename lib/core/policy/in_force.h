@@ -87,6 +87,12 @@ enum lq_status lq_policies_init(struct lq_policies *policies,
                                 const struct lq_live *live,
                                 struct lq_arena *arena) LQ_CHECK;
 
+/* The same, sharing the compiled patterns of `known`, for the same broker. */
+enum lq_status lq_policies_init_like(struct lq_policies *policies,
+                                     const struct lq_live *live,
+                                     const struct lq_policies *known,
+                                     struct lq_arena *arena) LQ_CHECK;
+
 /* The policy, not operator policy, of that name; NULL also for no `policies`.
  */
 const struct lq_live_policy *lq_policy_named(const struct lq_policies *policies,

@@ -191,9 +191,18 @@ enum lq_status lq_queue_graph_build(const struct lq_live *live,
                                     struct lq_arena *arena,
                                     struct lq_queue_graph *out)
 {
+    return lq_queue_graph_build_like(live, &(struct lq_policies){0}, arena,
+                                     out);
+}
+
+enum lq_status lq_queue_graph_build_like(const struct lq_live *live,
+                                         const struct lq_policies *known,
+                                         struct lq_arena *arena,
+                                         struct lq_queue_graph *out)
+{
     *out = (struct lq_queue_graph){.live = live, .arena = arena};
     lq_map_init(&out->index, arena);
-    if (lq_policies_init(&out->policies, live, arena) == LQ_OK) {
+    if (lq_policies_init_like(&out->policies, live, known, arena) == LQ_OK) {
         out->router = lq_router_new(live, &out->policies, arena);
     }
     if (!out->router || add_nodes(out) != LQ_OK) {

@@ -69,6 +69,12 @@ enum lq_status lq_queue_graph_build(const struct lq_live *live,
                                     struct lq_arena *arena,
                                     struct lq_queue_graph *out) LQ_CHECK;
 
+/* The same, with `known` as in lq_policies_init_like(). */
+enum lq_status lq_queue_graph_build_like(const struct lq_live *live,
+                                         const struct lq_policies *known,
+                                         struct lq_arena *arena,
+                                         struct lq_queue_graph *out) LQ_CHECK;
+
 /* The node of a queue, or NULL. */
 struct lq_queue_node *lq_graph_node(const struct lq_queue_graph *graph,
                                     const char *queue);

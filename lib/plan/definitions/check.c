@@ -242,7 +242,12 @@ static void check_policy(const struct object_check *check,
                          const struct lq_policy *policy)
 {
     check_name(check, "name", policy->name);
-    if (!lq_regex_compile(policy->pattern, check->arena)) {
+    const struct lq_arena_mark mark = lq_arena_mark(check->arena);
+    const bool is_valid =
+        lq_regex_compile(policy->pattern, check->arena) != NULL;
+
+    lq_arena_release(check->arena, &mark);
+    if (!is_valid) {
         fail(check, "pattern", "must be a regular expression");
     }
     if (policy->key_count == 0) {
