@@ -179,6 +179,13 @@ policy cap . max-length=5
 END
 edit '.policies[1].priority = 9'
 reports LQ059:work 'or be outranked'
+finds 'LQ063:work LQ056:work' 'an invalid queue beside a tie' \
+    --broker-version 4.2 --ignore LQ049 <<END
+queue work queue-type=quorum queue-mode=lazy
+policy few . max-length=5
+policy many . max-length=9
+END
+is "$(grep -c 'wins a tie\|win their ties' <<<"$out")" 0 'is invalid whichever policy wins'
 finds 'LQ060:a LQ060:b' 'a fanout exchange fills every dead-letter queue' <<END
 exchange dlx fanout
 queue a dead-letter-exchange=dlx dead-letter-routing-key=a
