@@ -102,10 +102,12 @@ static const char *pattern_of_retired(const struct lq_live_policy *policy,
             lq_array_add(&names, &queue->name, arena);
         }
     }
-    return names.count > 0 ? lq_pattern_of(names.items, names.count,
-                                           LQ_PATTERN_PLAIN, arena)
-                                 .text
-                           : LQ_ENDED_PATTERN;
+    const struct lq_pattern narrowed =
+        lq_pattern_of(names.items, names.count, LQ_PATTERN_PLAIN, arena);
+
+    return names.count > 0 && narrowed.length <= LQ_PATTERN_MAX_LENGTH
+               ? narrowed.text
+               : LQ_ENDED_PATTERN;
 }
 
 /*

@@ -241,12 +241,42 @@ static void ends_an_equal_policy_that_no_other_queue_needs(void **state)
     }
 }
 
+static void keeps_retired_queues_in_a_pattern_that_fits(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct lq_arena *const arena = &fixture->arena;
+    struct lq_live live = vhost_with(
+        "lilyq-dlq .,0,message-ttl=9;lilyq.retired.1 ^[A-Z],1,a=b", arena);
+    const struct lq_topology files = {.owner = "shop"};
+    const struct lq_queue *const mine = shop_plan().queues;
+    struct lq_policy next = {.name = "lilyq-dlq-classic",
+                             .pattern = "mine",
+                             .apply_to = "queues",
+                             .kind = LQ_POLICY_DLQ_CLASSIC,
+                             .queues = &mine,
+                             .queue_count = 1};
+
+    /* four names of 242 bytes fit */
+    for (int letter = 'A'; letter <= 'E'; ++letter) {
+        struct lq_own_policies own = {.list = &next, .count = 1};
+        const char *const name =
+            lq_format(arena, "%c%0240d%c", letter, 0, letter);
+
+        put_queue(&live, name, "quorum", "");
+        lq_end_former_policies(&files, &live, &own);
+        assert_int_equal(own.count, 2);
+        expect((size_t)letter, own.list[1].pattern,
+               letter < 'E' ? name : "(?!)");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(warns_of_a_limit_that_newly_reaches_a_neighbour),
         TEST(refuses_to_take_a_policy_from_another_owner),
         TEST(ends_an_equal_policy_that_no_other_queue_needs),
+        TEST(keeps_retired_queues_in_a_pattern_that_fits),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
