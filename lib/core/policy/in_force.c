@@ -163,7 +163,8 @@ static void make_ready(const struct lq_live *live,
         const struct lq_ready_policy *const same =
             lq_map_get(known, item->policy->name);
 
-        if (same && same->policy == item->policy) {
+        if (same && same->policy == item->policy &&
+            !lq_regex_is_spent(same->pattern)) {
             *item = *same;
             item->index = i;
             continue;

@@ -302,3 +302,8 @@ enum lq_match lq_regex_match(struct lq_regex *regex, const char *name)
                ? found
                : LQ_MATCH_UNKNOWN;
 }
+
+bool lq_regex_is_spent(const struct lq_regex *regex)
+{
+    return regex && regex->spent;
+}

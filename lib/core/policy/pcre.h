@@ -33,4 +33,7 @@ struct lq_regex *lq_regex_compile(const char *text, struct lq_arena *arena);
  */
 enum lq_match lq_regex_match(struct lq_regex *regex, const char *name);
 
+/* Whether a pattern, which may be NULL, has taken too many steps for a name. */
+bool lq_regex_is_spent(const struct lq_regex *regex);
+
 #endif

@@ -122,6 +122,25 @@ static void names_a_rival_of_unknown_match(void **state)
     assert_winner(&scene, "q", "sure - unknown");
 }
 
+static void shares_no_pattern_that_took_too_many_steps(void **state)
+{
+    struct scene scene;
+    struct lq_policies first;
+    struct lq_policies next;
+
+    open_scene(&scene, *state);
+    add_policy(&scene.live, "slow ^a|^q" TOO_SLOW, 1, "expires=1");
+    assert_int_equal(lq_policies_init(&first, &scene.live, scene.live.arena),
+                     LQ_OK);
+    assert_non_null(
+        lq_policies_find(&first, LQ_TARGET_CLASSIC, "q").policy.doubtful);
+    assert_int_equal(
+        lq_policies_init_like(&next, &scene.live, &first, scene.live.arena),
+        LQ_OK);
+    assert_non_null(
+        lq_policies_find(&next, LQ_TARGET_CLASSIC, "a").policy.policy);
+}
+
 static void keeps_to_the_scope_of_a_policy(void **state)
 {
     static const struct {
@@ -254,6 +273,7 @@ int main(void)
         TEST(takes_the_first_of_equals_and_names_its_rival),
         TEST(is_certain_of_nothing_below_an_unknown_match),
         TEST(names_a_rival_of_unknown_match),
+        TEST(shares_no_pattern_that_took_too_many_steps),
         TEST(keeps_to_the_scope_of_a_policy),
         TEST(passes_over_what_a_type_of_queue_does_not_support),
         TEST(knows_what_is_supported_by_version),
