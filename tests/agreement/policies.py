@@ -56,6 +56,9 @@ def play(scenario, test, log):
     """Yield what goes wrong, and add every run to `log`."""
     old = table.changed(SETTINGS, scenario.edit.given)
     new = table.changed(old, scenario.edit.change)
+    if scenario.edit == table.ABOVE_GENERAL_POLICY:
+        broker.api("PUT", f"policies/{test.vhost.name}/general",
+                   {"pattern": r"^mail\.dlq\.v2$", "definition": {"expires": 1000}})
     test.lilyq.require("apply", *table.write(old, "classic", test.file.parent))
     filled = "mail" if "mail" in old else list(old)[-1]
     test.fill(BACKLOG, "", f"{filled}.dlq.v2")
@@ -87,6 +90,11 @@ def scenarios():
         has_all = "ALL" in os.environ or edit.name == "two entries swap their types"
         for command in COMMANDS if has_all else COMMANDS[:1]:
             yield Scenario(edit, command, True)
+    yield Scenario(table.ABOVE_GENERAL_POLICY, "sync --yes", False)
+    yield Scenario(table.ABOVE_GENERAL_POLICY, "sync --steps steps.json", True)
+    # On later versions the two policies for DLQs conflict, and only sync protects the former DLQ.
+    if broker.version() < (4, 0):
+        yield Scenario(table.ABOVE_GENERAL_POLICY, "migrate --yes", False)
 
 
 if __name__ == "__main__":

@@ -136,6 +136,11 @@ LEAVES_POLICIES = Edit(
     "without an owner, the only quorum entry changes its type", None,
     {"mail": {"queue_type": "classic"}}, {"broker": {"owner": None}, "mail": QUORUM})
 
+# policies.py adds a lower policy, which would delete the DLQ of "mail" after a second in force.
+ABOVE_GENERAL_POLICY = Edit(
+    "above a general policy, one classic entry goes, and the other becomes quorum", None,
+    {"mail": None, "news": QUORUM}, {"broker": {"policy_priority": 5}, "mail": {}, "news": {}})
+
 # Edits that create or end one of lilyq's own policies. `given` has all of the first entries.
 POLICY_EDITS = [
     *edits_of_only_entry("classic", "quorum"),

@@ -141,7 +141,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         status = lq_own_policies_for(job->topology, &learnt, &future,
                                      job->diags, &own);
         if (status == LQ_OK) {
-            lq_end_former_policies(learnt.files, &future, &own);
+            lq_end_former_policies(learnt.files, &future, job->updates, &own);
         }
     }
     list = lq_alloc_array(arena, first + own.count, sizeof(*list));

@@ -24,12 +24,13 @@ static bool matches_queue_of(struct lq_regex *pattern,
 
 /*
  * Whether a pattern may match a queue that `own` does not name, other than a
- * queue that has left the files and that only their owner lists.
+ * queue that has left the files and that only their owner lists. Outside a
+ * sync, no retirement policy follows, so a classic queue that has left counts.
  */
 static bool matches_others(struct lq_regex *pattern,
                            const struct lq_topology *plan,
                            const struct lq_own_policies *own,
-                           const struct lq_live *live)
+                           const struct lq_live *live, bool is_sync)
 {
     struct lq_map named = {.arena = live->arena};
     struct lq_own entries;
@@ -43,11 +44,13 @@ static bool matches_others(struct lq_regex *pattern,
         }
     }
     for (size_t i = 0; i < live->queues.count; ++i) {
-        const char *const name = lq_live_queue_at(live, i)->name;
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+        const char *const name = queue->name;
 
         if (!lq_map_get(&named, name) &&
             lq_regex_match(pattern, name) != LQ_MATCH_NO &&
-            (lq_own_binding_to(&entries, name) ||
+            ((!is_sync && !lq_str_equal_or_null(queue->type, "quorum")) ||
+             lq_own_binding_to(&entries, name) ||
              !lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, name) ||
              lq_other_owner(live, plan->owner,
                             lq_line_of(LQ_LINE_QUEUE, name, live->arena)))) {
@@ -86,8 +89,9 @@ static const char *pattern_of_retired(const struct lq_live_policy *policy,
     struct lq_array names = {.item_size = sizeof(const char *)};
     struct lq_policies policies;
 
-    /* without an owner, no later run would delete the policy */
-    if (!plan->owner || lq_policies_init(&policies, live, arena) != LQ_OK) {
+    /* unless the owner lists the policy, no later run would delete it */
+    if (!lq_owner_lists(live, plan->owner, LQ_LINE_POLICY, policy->name) ||
+        lq_policies_init(&policies, live, arena) != LQ_OK) {
         return LQ_ENDED_PATTERN;
     }
     for (size_t i = 0; i < live->queues.count; ++i) {
@@ -117,7 +121,7 @@ static const char *pattern_of_retired(const struct lq_live_policy *policy,
 static bool must_end(const struct lq_live_policy *policy,
                      const struct lq_topology *plan,
                      const struct lq_own_policies *own,
-                     const struct lq_live *live)
+                     const struct lq_live *live, bool is_sync)
 {
     struct lq_regex *const pattern =
         lq_regex_compile(policy->pattern, live->arena);
@@ -146,14 +150,14 @@ static bool must_end(const struct lq_live_policy *policy,
     }
     /* a policy for quorum queues outlasts their replacement, and prune then
      * finds it unchanged, unless it has to stay for retired queues */
-    return has_equal && !matches_others(pattern, plan, own, live) &&
+    return has_equal && !matches_others(pattern, plan, own, live, is_sync) &&
            (lq_policy_slot_of(policy->name).kind == LQ_POLICY_DLQ_CLASSIC ||
             !lq_str_equal(pattern_of_retired(policy, plan, live),
                           LQ_ENDED_PATTERN));
 }
 
 void lq_end_former_policies(const struct lq_topology *plan,
-                            const struct lq_live *live,
+                            const struct lq_live *live, bool is_sync,
                             struct lq_own_policies *own)
 {
     struct lq_arena *const arena = live->arena;
@@ -175,7 +179,7 @@ void lq_end_former_policies(const struct lq_topology *plan,
             !lq_map_get(&wanted, at->name) &&
             !lq_other_owner(live, plan->owner,
                             lq_line_of(LQ_LINE_POLICY, at->name, arena)) &&
-            must_end(at, plan, own, live)) {
+            must_end(at, plan, own, live, is_sync)) {
             struct lq_policy ended = lq_planned_policy_of(at, arena);
 
             ended.kind = lq_policy_slot_of(at->name).kind;

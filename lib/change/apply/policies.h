@@ -15,7 +15,8 @@ struct lq_policy_job {
     struct lq_diags *diags;
     struct lq_client *client;
     bool deletes_unplanned; /* as in struct lq_policy_case */
-    bool updates; /* a policy of the files may change, even without `wants` */
+    /* The run is a sync: a policy of the files may change without `wants`. */
+    bool updates;
     /* set by lq_policy_job_compare() */
     const struct lq_own_policies *policies;
     struct lq_policy_step *steps;

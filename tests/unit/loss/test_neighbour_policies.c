@@ -198,12 +198,17 @@ static void ends_an_equal_policy_that_no_other_queue_needs(void **state)
     static const struct {
         const char *pattern; /* of 'lilyq-dlq-classic' */
         bool has_external;   /* the files have 'left' as an external queue */
-        size_t ended;
+        size_t ended_by_sync;
+        size_t ended_by_migrate;
     } rows[] = {
-        {"^mine\\z", false, 1},          {"^(mine|left)\\z", false, 1},
-        {"^(mine|left)\\z", true, 0},    {"^(mine|both)\\z", false, 0},
-        {"^(mine|theirs)\\z", false, 0}, {"^(mine|unlisted)\\z", false, 0},
-        {"^left\\z", false, 0},          {"^mine", false, 0},
+        {"^mine\\z", false, 1, 1},
+        {"^(mine|left)\\z", false, 1, 0},
+        {"^(mine|left)\\z", true, 0, 0},
+        {"^(mine|both)\\z", false, 0, 0},
+        {"^(mine|theirs)\\z", false, 0, 0},
+        {"^(mine|unlisted)\\z", false, 0, 0},
+        {"^left\\z", false, 0, 0},
+        {"^mine", false, 0, 0},
     };
     struct fixture *const fixture = *state;
     struct lq_arena *const arena = &fixture->arena;
@@ -229,14 +234,18 @@ static void ends_an_equal_policy_that_no_other_queue_needs(void **state)
                                           .bindings = &external,
                                           .binding_count =
                                               rows[i].has_external};
-        struct lq_own_policies own = {.list = &next, .count = 1};
+        struct lq_own_policies synced = {.list = &next, .count = 1};
+        struct lq_own_policies migrated = synced;
 
         put_queue(&live, "left", "classic", "");
         add_list(&live, "shop", "queue mine,queue both,queue left");
         add_list(&live, "post", "queue theirs,queue both");
-        lq_end_former_policies(&files, &live, &own);
-        if (own.count != 1 + rows[i].ended) {
-            fail_msg("row %zu: %zu policies", i, own.count);
+        lq_end_former_policies(&files, &live, true, &synced);
+        lq_end_former_policies(&files, &live, false, &migrated);
+        if (synced.count != 1 + rows[i].ended_by_sync ||
+            migrated.count != 1 + rows[i].ended_by_migrate) {
+            fail_msg("row %zu: %zu and %zu policies", i, synced.count,
+                     migrated.count);
         }
     }
 }
@@ -255,15 +264,20 @@ static void keeps_retired_queues_in_a_pattern_that_fits(void **state)
                              .kind = LQ_POLICY_DLQ_CLASSIC,
                              .queues = &mine,
                              .queue_count = 1};
+    struct lq_own_policies unlisted = {.list = &next, .count = 1};
 
-    /* four names of 242 bytes fit */
+    put_queue(&live, "Z", "quorum", "");
+    lq_end_former_policies(&files, &live, true, &unlisted);
+    assert_string_equal(unlisted.list[1].pattern, "(?!)");
+    add_list(&live, "shop", "policy lilyq-dlq");
+    /* four more names of 242 bytes fit */
     for (int letter = 'A'; letter <= 'E'; ++letter) {
         struct lq_own_policies own = {.list = &next, .count = 1};
         const char *const name =
             lq_format(arena, "%c%0240d%c", letter, 0, letter);
 
         put_queue(&live, name, "quorum", "");
-        lq_end_former_policies(&files, &live, &own);
+        lq_end_former_policies(&files, &live, true, &own);
         assert_int_equal(own.count, 2);
         expect((size_t)letter, own.list[1].pattern,
                letter < 'E' ? name : "(?!)");
