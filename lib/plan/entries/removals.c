@@ -162,7 +162,7 @@ static const char *name_key(const struct lq_config *config,
 
     if (lq_config_lily_file(config, arena)) {
         return lq_format(arena, "'%s' in [broker] of %s",
-                         lq_keys[LQ_BROKER_KEY_retire + kind].name,
+                         lq_keys[LQ_BROKER_KEY_retire + (int)kind].name,
                          lq_config_settings_file(config, arena));
     }
     if (config->definitions.count > 0 ||
