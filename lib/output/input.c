@@ -191,11 +191,11 @@ enum lq_status lq_input_schema_render(const struct lilyq_sink *sink)
     /* The queues are in one of two places; other members are not lilyq's. */
     lq_json_members_begin(&json, "properties");
     write_reference(&json, "queues", "queues");
-    for (size_t kind = 0; kind < LQ_REMOVAL_KINDS; ++kind) {
+    for (enum lq_removal_kind kind = 0; kind < LQ_REMOVAL_KINDS; ++kind) {
         lq_json_value(&json, lq_removal_members[kind],
                       json_pack("{s:s, s:[s, s], s:{s:[s, s], s:i}}",
                                 "description",
-                                lq_keys[LQ_BROKER_KEY_retire + kind].help,
+                                lq_keys[lq_removal_row(kind)].help,
                                 "type", "array", "null", "items", "type",
                                 "string", "object", "minLength", 1));
     }

@@ -6,12 +6,19 @@
 #define LQ_MODEL_REMOVAL_H
 
 #include "core/base/map.h"
+#include "core/model/schema.h"
 #include "core/model/topology.h"
 
 enum lq_removal_kind { LQ_RETIRE, LQ_FORGET, LQ_REMOVAL_KINDS };
 
 /* "lilyq_retire", "lilyq_forget": the members of a JSON document. */
 extern const char *const lq_removal_members[LQ_REMOVAL_KINDS];
+
+/* The key of [broker] that lists the names of a kind; an index of lq_keys. */
+static inline enum lq_broker_key lq_removal_row(enum lq_removal_kind kind)
+{
+    return kind == LQ_RETIRE ? LQ_BROKER_KEY_retire : LQ_BROKER_KEY_forget;
+}
 
 struct lq_removal {
     enum lq_removal_kind kind;

@@ -101,7 +101,7 @@ static void read_key(const struct lq_broker_settings *broker,
                      struct lq_array *out)
 {
     struct lq_arena *const arena = diags->arena;
-    const size_t row = LQ_BROKER_KEY_retire + (size_t)kind;
+    const enum lq_broker_key row = lq_removal_row(kind);
     const char *rest = kind == LQ_RETIRE ? broker->retire : broker->forget;
     struct lq_removal removal = {
         .kind = kind,
@@ -162,7 +162,7 @@ static const char *name_key(const struct lq_config *config,
 
     if (lq_config_lily_file(config, arena)) {
         return lq_format(arena, "'%s' in [broker] of %s",
-                         lq_keys[LQ_BROKER_KEY_retire + (int)kind].name,
+                         lq_keys[lq_removal_row(kind)].name,
                          lq_config_settings_file(config, arena));
     }
     if (config->definitions.count > 0 ||
