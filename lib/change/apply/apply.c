@@ -408,7 +408,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
                                .diags = run->diags,
                                .client = client,
                                .deletes_unplanned = run->request->owns_vhost,
-                               .updates = run->request->survey != NULL};
+                               .is_sync = run->request->survey != NULL};
     status = client->management
                  ? lq_survey_read(run->survey, plan, &wants, &job->live)
                  : lq_lazy_connect(&client->amqp);

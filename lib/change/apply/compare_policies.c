@@ -141,7 +141,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         status = lq_own_policies_for(job->topology, &learnt, &future,
                                      job->diags, &own);
         if (status == LQ_OK) {
-            lq_end_former_policies(learnt.files, &future, job->updates, &own);
+            lq_end_former_policies(learnt.files, &future, job->is_sync, &own);
         }
     }
     list = lq_alloc_array(arena, first + own.count, sizeof(*list));
@@ -180,7 +180,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                              &ended, i - plan->policy_count)
                        : plan->policies[i];
         judge(job, i, lq_map_get(&index, list[i].name), live, &refused,
-              ends || wants || job->updates);
+              ends || wants || job->is_sync);
         check_name(job, i);
     }
     return lq_arena_status(arena, LQ_OK);

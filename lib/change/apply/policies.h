@@ -15,8 +15,11 @@ struct lq_policy_job {
     struct lq_diags *diags;
     struct lq_client *client;
     bool deletes_unplanned; /* as in struct lq_policy_case */
-    /* The run is a sync: a policy of the files may change without `wants`. */
-    bool updates;
+    /*
+     * A sync may change a policy of the files without `wants`, and protects the
+     * queues that have left the files with a retirement policy.
+     */
+    bool is_sync;
     /* set by lq_policy_job_compare() */
     const struct lq_own_policies *policies;
     struct lq_policy_step *steps;

@@ -46,7 +46,7 @@ enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
     job->policies =
         (struct lq_policy_job){.topology = job->vhost->entries,
                                .deletes_unplanned = job->request->owns_vhost,
-                               .updates = job->request->syncs,
+                               .is_sync = job->request->syncs,
                                .diags = job->session->diags,
                                .client = job->session->client};
     return lq_policy_job_compare(&job->policies, plan, job->request->policies,
