@@ -9,6 +9,8 @@ BROKER_PORT=none # lib.sh starts no broker: each case does
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 # shellcheck source=tests/broker/traffic.sh
 . "$here/traffic.sh"
+# shellcheck source=tests/faults/leaderless.sh
+. "$root/tests/faults/leaderless.sh"
 # shellcheck source=tests/faults/parallel.sh
 . "$root/tests/faults/parallel.sh"
 
@@ -45,6 +47,11 @@ deaths() {
         start_run $((i % 2)).ini
         "kill_$1"
         bring migrate $((i % 2)).ini
+        # The broker may have died while it deleted a queue: forgotten.t has that state.
+        while [[ $1 == broker && $err =~ queue\ \'([^\']+)\'\ has\ no\ leader,\ so ]] &&
+            delete_lost_queue "${BASH_REMATCH[1]}"; do
+            bring migrate $((i % 2)).ini
+        done
         if ((status == 0)); then
             ((++finished))
         else

@@ -257,6 +257,44 @@ static enum lq_status leave_out_outgrown(const struct lq_rollback *rollback,
     return status;
 }
 
+/*
+ * Leaves out the old quorum queues that have no leader, and so cannot take
+ * messages. A queue is asked if the run has missed a leader, or has resumed its
+ * replacement: the broker may have crashed while it deleted the queue.
+ * LQ_REFUSED if there are any; else the status of lq_leader_ask().
+ */
+static enum lq_status leave_out_leaderless(const struct lq_rollback *rollback,
+                                           struct lq_session *session,
+                                           struct lq_migration *back)
+{
+    const struct lq_array *const list = &rollback->migration->replaced;
+    enum lq_status status = LQ_OK;
+    enum lq_status refusal = LQ_OK;
+
+    for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
+        const struct lq_replaced *const item = lq_array_pointer(list, i);
+        const char *const queue = item->planned[LQ_ORIGINAL]->name;
+        const bool is_in_doubt =
+            rollback->failed->missed_leader ||
+            (session->surveyed && item->live[LQ_TEMPORARY]);
+        bool is_leaderless = false;
+
+        if (is_in_doubt && item->former.quorum && !item->renames &&
+            (!session->surveyed || is_old(back, queue))) {
+            status = lq_leader_ask(session, queue, &is_leaderless);
+        }
+        if (is_leaderless &&
+            leave_out(rollback, item->planned[LQ_ORIGINAL], back)) {
+            refusal = lq_session_refuse(
+                session,
+                "queue '%s' has no leader, so '%s' keeps its messages and "
+                "bindings until the next run",
+                queue, item->planned[LQ_TEMPORARY]->name);
+        }
+    }
+    return lq_worse(status, refusal);
+}
+
 /* Takes the vhost's default type back, unless a queue was switched with it. */
 static enum lq_status restore_default_type(const struct lq_rollback *rollback,
                                            struct lq_session *session,
@@ -501,6 +539,8 @@ static enum lq_status restore_service(struct lq_rollback *rollback,
     if (status == LQ_OK) {
         verified =
             lq_worse(verified, leave_out_outgrown(rollback, session, &back));
+        verified =
+            lq_worse(verified, leave_out_leaderless(rollback, session, &back));
         verified =
             lq_worse(verified, restore_default_type(rollback, session, &back));
         lq_steps_add_all(&steps, &back.steps, arena);

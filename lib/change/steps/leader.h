@@ -10,7 +10,7 @@
 /*
  * Waits until the broker has noted down the quorum queues that it has just
  * declared. If it is killed within a second, it forgets where it kept what they
- * hold, and up to RabbitMQ 4.0 they never get a leader again. The status of
+ * hold, and before RabbitMQ 4.3 they never get a leader again. The status of
  * lq_session_sleep().
  */
 enum lq_status lq_leader_settle(const struct lq_session *session) LQ_CHECK;
@@ -32,6 +32,13 @@ enum lq_status lq_leader_check(struct lq_session *session,
 enum lq_status lq_leader_restore(struct lq_session *session,
                                  const struct lq_queue *queue,
                                  bool *renewed) LQ_CHECK;
+
+/*
+ * Finds out whether a quorum queue exists without a leader, which is no error
+ * here. The status of lq_queue_stats_read(), or of a new connection.
+ */
+enum lq_status lq_leader_ask(struct lq_session *session, const char *queue,
+                             bool *is_leaderless) LQ_CHECK;
 
 struct lq_hold;
 

@@ -64,6 +64,7 @@ struct lq_session {
     size_t refused;  /* errors added by lq_session_refuse() */
     size_t liftable; /* those of them that `remedy.options` lift */
     struct lq_run_remedy remedy;
+    bool missed_leader; /* a queue has not answered lq_leader_check() */
     /* Set by a caller who can follow the routes of `live`; else NULL. */
     const struct lq_queue_graph *graph;
     /* Whether a message's exchange and key lead to that queue alone. */
