@@ -103,9 +103,11 @@ on_broker sync --yes --owns-vhost --only one new.ini
 is "$status $(contents | jq 'any(.queues[]; .name == "two")')" '0 true' \
     'they end it, and leave the entry that shares the exchange'
 
-# sync_with_stale_report STREAM FILE: the first report of the stream is from when it was empty
+# sync_with_stale_report STREAM FILE [MESSAGES]: the first report of the stream has the one
+# segment from when it was empty, and no messages unless a number is given
 sync_with_stale_report() {
-    run_relay "$BROKER_API_PORT" stale "/api/queues/$vhost/$1" '{"messages": 0, "segments": 1}'
+    run_relay "$BROKER_API_PORT" stale "/api/queues/$vhost/$1" \
+        "{\"messages\": ${3:-0}, \"segments\": 1}"
     run "$lilyq" sync --yes --url "$url" --management-url "http://127.0.0.1:$peer_port" "$2"
 }
 
@@ -116,6 +118,8 @@ pika 'for queue in ["log", "cut"] * 5: channel.basic_publish("", queue, "ten byt
 jq "$(policy week '^cut$' 0 '"max-age": "7D"')" before.json >d.json
 sync_with_stale_report cut d.json
 like "$status $err" '^4 .*whole segments' 'a report from before the messages proves no single segment'
+sync_with_stale_report cut d.json 99 # the count includes the stream's own tracking records
+like "$status $err" '^4 .*whole segments' 'nor does a report whose messages are newer than its segments'
 on_broker sync --yes d.json
 like "$status $err" "^4 .*may drop messages from queue 'cut'.*whole segments" \
     'a retention is refused for a stream with closed segments'

@@ -5,6 +5,7 @@
 #include "broker/read/source.h"
 #include "broker/url.h"
 #include "compare/findings/unfinished.h"
+#include "core/base/clock.h"
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/routing/purpose.h"
@@ -142,13 +143,16 @@ static enum lq_status count_queues(struct loss_count *count)
 /*
  * Older brokers do not report the segments of a stream. The report may be older
  * than the count of AMQP: then this sets `lacks`. It need only reach the first
- * count, since it never catches up with a stream that grows.
+ * count, since it never catches up with a stream that grows. The API collects
+ * messages and segments at different moments, so the segments are as recent as
+ * the first count only an interval later.
  */
 static enum lq_status count_segments(const struct loss_count *count,
                                      const char *name, struct lq_waiting *out,
                                      bool *lacks)
 {
     struct lq_arena *const arena = count->change->arena;
+    const uint64_t asked_at = lq_now_millis();
     json_t *stream = NULL;
     const enum lq_status status = lq_management_json(
         count->session->management,
@@ -159,12 +163,14 @@ static enum lq_status count_segments(const struct loss_count *count,
 
     if (out->first_count == 0) {
         out->first_count = out->messages;
+        out->first_count_at = lq_now_millis();
     }
     const bool shows_one =
         json_integer_value(json_object_get(stream, "segments")) == 1;
     const bool is_recent =
+        asked_at >= out->first_count_at + STATISTICS_MILLIS &&
         json_integer_value(json_object_get(stream, "messages")) >=
-        (json_int_t)lq_min(out->first_count, out->messages);
+            (json_int_t)lq_min(out->first_count, out->messages);
 
     out->has_one_segment = shows_one && is_recent;
     *lacks |= shows_one && !is_recent;
