@@ -99,11 +99,14 @@ def waits_by_the_measured_size_of_a_backlog(shop):
     put_events(shop, 10, body="x" * 1000)
     shop.put(30, "jobs")
     path = f"queues/{shop.vhost.name}/jobs"
-    broker.wait_until(lambda: broker.api("GET", path).get("message_bytes") == 120,
+    # The API collects the two figures at different moments, and the size needs both.
+    backlog = {"messages": 30, "message_bytes": 120}
+    broker.wait_until(lambda: backlog.items() <= broker.api("GET", path).items(),
                       "the statistics show the backlog")
     with shop.start(f"{REPLAY} jobs --wait-for-room") as process:
         await_notice(process, "waiting to leave room")
-        assert shop.counts("jobs") == [34]
+        counts = shop.counts("jobs")
+        assert counts == [34], counts
 
         def renew(channel, _properties, body):
             time.sleep(0.02)
