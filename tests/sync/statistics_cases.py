@@ -2,6 +2,7 @@
 
 import json
 import threading
+import time
 from functools import partial
 
 from harness import broker, relay
@@ -11,6 +12,16 @@ import gates
 from loss_cases import LIMIT, WAITING, attempt, reject_all, retries
 from reading_cases import rerouted, routed
 from sync_cases import deploy
+
+
+def answer_to(request):
+    return broker.api("GET", request.split()[1].decode().removeprefix("/api/"))
+
+
+def response(document):
+    body = json.dumps(document)
+    return ("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n"
+            f"Content-Length: {len(body)}\r\n\r\n{body}").encode()
 
 
 class LateStatistics(relay.Link):
@@ -27,15 +38,25 @@ class LateStatistics(relay.Link):
             self.is_holding = True
             self.actions.pop()()
             # The broker may have closed the idle connection meanwhile.
-            body = json.dumps(broker.api("GET", data.split()[1].decode().removeprefix("/api/")))
-            side, data = relay.SERVER, (
-                "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n"
-                f"Content-Length: {len(body)}\r\n\r\n{body}").encode()
+            side, data = relay.SERVER, response(answer_to(data))
         super().forward(side, data)
 
     def finish(self, side):
         if not self.is_holding:
             super().finish(side)
+
+
+class LateBytes(relay.Link):
+    """Shows each queue with its messages but only one byte, as long as `is_late()` holds."""
+
+    def __init__(self, is_late):
+        self.is_late = is_late
+
+    def forward(self, side, data):
+        if side == relay.CLIENT and b"message_bytes" in data and self.is_late():
+            side, data = relay.SERVER, response(
+                [{**each, "message_bytes": 1} for each in answer_to(data)])
+        super().forward(side, data)
 
 
 def attempt_while_emptied(test, requests, empty, counts, *arguments):
@@ -100,7 +121,30 @@ def remembers_the_keys_that_it_has_read_when_it_counts_again(test):
     assert result.status == 4 and f"--expect {WAITING}" in result.stderr, result
 
 
+def waits_for_bytes_that_are_older_than_the_messages(test, limit, status):
+    """A queue emits its figures every 5 s, and the API may collect its bytes 5 s after that."""
+    def note(data):
+        if gates.declaration("jobs") in data and not counted_at:
+            counted_at.append(time.monotonic())
+
+    def is_late():
+        return not counted_at or time.monotonic() < counted_at[0] + 10
+
+    before, counted_at = retries(None), []
+    deploy(test, before)
+    test.fill(range(WAITING), "", "jobs")
+    cap = policy("cap", "^jobs$", max_length_bytes=limit)
+    with (relay.Relay(broker.setting("PORT"), relay.Watch, note) as amqp,
+          relay.Relay(broker.setting("API_PORT"), LateBytes, is_late) as api):
+        test.lilyq.ports = {"PORT": amqp.port, "API_PORT": api.port}
+        result = attempt(test, {**before, "policies": [*before["policies"], cap]},
+                         "apply", "-n", "--policies")
+    assert counted_at and result.status == status, result
+
+
 CASES = [
+    (waits_for_bytes_that_are_older_than_the_messages, 5, 4),
+    (waits_for_bytes_that_are_older_than_the_messages, 1000, 3),
     (sizes_retries_that_return_while_it_waits_for_statistics, ("max_length_bytes", 1000), 3),
     (sizes_retries_that_return_while_it_waits_for_statistics, ("max_length_bytes", 5), 4),
     (sizes_retries_that_return_while_it_waits_for_statistics, ("max_length", LIMIT), 4),

@@ -13,6 +13,8 @@
 
 /* The default of collect_statistics_interval, and a stream's; with a margin. */
 #define STATISTICS_MILLIS 6000
+/* The API may collect a queue's bytes one interval later than its messages. */
+#define BYTES_MILLIS 11000
 /* How often to ask, a second apart, for statistics that have caught up. */
 #define STATISTICS_ATTEMPTS 12
 
@@ -31,6 +33,7 @@ struct loss_count {
         wanted; /* names of the streams, and of the queues to size */
     struct lq_live statistics; /* of these, and of any other queue by now */
     struct lq_array counted;   /* struct first_count */
+    bool needs_bytes;          /* `wanted` has a queue to size */
     bool may_restart;
     bool has_shrunk; /* a queue has, so no statistics may cover its count */
 };
@@ -233,7 +236,7 @@ static enum lq_status find_shrunk(struct loss_count *count)
     return status;
 }
 
-/* Waits one interval of the statistics first, so that they are no older. */
+/* Waits first, so that the statistics are no older than the counts. */
 static enum lq_status read_statistics(struct loss_count *count)
 {
     struct lq_session *const session = count->session;
@@ -245,7 +248,8 @@ static enum lq_status read_statistics(struct loss_count *count)
         return LQ_OK;
     }
     poll.keeps_memory = true; /* each round adds to `live` */
-    status = lq_session_sleep(session, STATISTICS_MILLIS);
+    status = lq_session_sleep(session, count->needs_bytes ? BYTES_MILLIS
+                                                          : STATISTICS_MILLIS);
     while (lq_poll_next(&poll, &status)) {
         const bool is_last = poll.rounds == STATISTICS_ATTEMPTS;
         bool lacks = false;
@@ -344,6 +348,7 @@ static enum lq_status examine(struct loss_count *count,
         if (waiting->is_read ||
             !(part->by_key || (lacks_size && !loss->cause.policy))) {
             if (lacks_size) {
+                count->needs_bytes = true;
                 need_statistics(count, queue->name);
             }
             continue;
@@ -395,6 +400,7 @@ static enum lq_status count_losses(struct loss_count *count, bool may_spend)
     enum lq_status status = LQ_OK;
 
     lq_array_init(&count->wanted, sizeof(const char *));
+    count->needs_bytes = false;
     lq_live_init(&count->statistics, count->session->client->vhost,
                  change->arena);
     /* other keys may lead to other queues */
