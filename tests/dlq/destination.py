@@ -117,6 +117,24 @@ def waits_by_the_measured_size_of_a_backlog(shop):
             finish(process, 0)
 
 
+def distrusts_bytes_that_are_older_than_the_messages(shop):
+    shop.declare("tight", max_length_bytes=50)
+    shop.put(10, "tight")
+    shop.put(3)
+    path = f"queues/{shop.vhost.name}"
+    broker.wait_until(lambda: broker.api("GET", f"{path}/tight").get("message_bytes") == 40,
+                      "the statistics show the backlog")
+    report = [{"name": "tight", "vhost": shop.vhost.name, "messages": 10, "message_bytes": 4,
+               "consumers": 0}]
+    with relay.Relay(broker.setting("API_PORT"), relay.Stale,
+                     f"/api/{path}?columns=name,vhost,messages,message_bytes,consumers",
+                     json.dumps(report)) as proxy:
+        options = f"--yes --to-queue tight --management-url http://{broker.HOST}:{proxy.port}"
+        shop.replay(options, 4, "has no room for 12 more bytes")
+        shop.replay(f"{options} --limit 2")
+    assert shop.counts("dead", "tight") == [1, 12]
+
+
 def leaves_a_quarter_to_publishers_although_all_would_fit(shop):
     deploy(shop, messages=20)
     put_events(shop, 19)
@@ -333,6 +351,7 @@ CASES = {
     leaves_a_quarter_to_publishers_although_all_would_fit: AMQP,
     takes_no_backlog_for_as_large_as_a_small_replay: AMQP,
     waits_by_the_measured_size_of_a_backlog: API,
+    distrusts_bytes_that_are_older_than_the_messages: API,
     takes_a_fixed_wait_for_the_canary_of_a_selection: AMQP,
     waits_out_an_outage_of_the_management_api: API,
     counts_the_retries_of_an_entry: BOTH,

@@ -5,16 +5,14 @@
 #include "broker/read/source.h"
 #include "broker/url.h"
 #include "compare/findings/unfinished.h"
-#include "core/base/clock.h"
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/routing/purpose.h"
 #include "messages/transfer/poll.h"
+#include "messages/transfer/room.h"
 
 /* The default of collect_statistics_interval, and a stream's; with a margin. */
 #define STATISTICS_MILLIS 6000
-/* The API may collect a queue's bytes one interval later than its messages. */
-#define BYTES_MILLIS 11000
 /* How often to ask, a second apart, for statistics that have caught up. */
 #define STATISTICS_ATTEMPTS 12
 
@@ -33,7 +31,6 @@ struct loss_count {
         wanted; /* names of the streams, and of the queues to size */
     struct lq_live statistics; /* of these, and of any other queue by now */
     struct lq_array counted;   /* struct first_count */
-    bool needs_bytes;          /* `wanted` has a queue to size */
     bool may_restart;
     bool has_shrunk; /* a queue has, so no statistics may cover its count */
 };
@@ -146,16 +143,13 @@ static enum lq_status count_queues(struct loss_count *count)
 /*
  * Older brokers do not report the segments of a stream. The report may be older
  * than the count of AMQP: then this sets `lacks`. It need only reach the first
- * count, since it never catches up with a stream that grows. The API collects
- * messages and segments at different moments, so the segments are as recent as
- * the first count only an interval later.
+ * count, since it never catches up with a stream that grows.
  */
 static enum lq_status count_segments(const struct loss_count *count,
                                      const char *name, struct lq_waiting *out,
                                      bool *lacks)
 {
     struct lq_arena *const arena = count->change->arena;
-    const uint64_t asked_at = lq_now_millis();
     json_t *stream = NULL;
     const enum lq_status status = lq_management_json(
         count->session->management,
@@ -166,14 +160,12 @@ static enum lq_status count_segments(const struct loss_count *count,
 
     if (out->first_count == 0) {
         out->first_count = out->messages;
-        out->first_count_at = lq_now_millis();
     }
     const bool shows_one =
         json_integer_value(json_object_get(stream, "segments")) == 1;
     const bool is_recent =
-        asked_at >= out->first_count_at + STATISTICS_MILLIS &&
         json_integer_value(json_object_get(stream, "messages")) >=
-            (json_int_t)lq_min(out->first_count, out->messages);
+        (json_int_t)lq_min(out->first_count, out->messages);
 
     out->has_one_segment = shows_one && is_recent;
     *lacks |= shows_one && !is_recent;
@@ -236,7 +228,48 @@ static enum lq_status find_shrunk(struct loss_count *count)
     return status;
 }
 
-/* Waits first, so that the statistics are no older than the counts. */
+/* Whether the statistics have given a queue a size that may avert a loss. */
+static bool has_reported_size(const struct lq_waiting *waiting)
+{
+    return waiting->has_one_segment || (waiting->sized && waiting->bytes > 0);
+}
+
+/* Reads the sizes again, which may be older than the messages beside them. */
+static enum lq_status confirm_sizes(struct loss_count *count)
+{
+    struct lq_session *const session = count->session;
+    bool has_waited = false;
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; status == LQ_OK && i < count->wanted.count; ++i) {
+        const char *const name = lq_array_pointer(&count->wanted, i);
+        struct lq_waiting *const waiting = lq_waiting_in(count->change, name);
+        bool lacks = false;
+
+        if (!has_reported_size(waiting)) {
+            continue;
+        }
+        if (!has_waited) {
+            has_waited = true;
+            status = lq_session_sleep(session, LQ_SIZE_LAG_MILLIS);
+            if (status == LQ_OK) {
+                status = lq_live_count(session->management, session->diags,
+                                       &count->statistics);
+            }
+        }
+        const struct lq_live_queue *const figures =
+            lq_live_queue(&count->statistics, name);
+
+        if (status == LQ_OK && waiting->has_one_segment) {
+            status = count_segments(count, name, waiting, &lacks);
+        } else if (figures) {
+            waiting->bytes = lq_max(waiting->bytes, figures->bytes);
+        }
+    }
+    return status;
+}
+
+/* Waits one interval of the statistics first, so that they are no older. */
 static enum lq_status read_statistics(struct loss_count *count)
 {
     struct lq_session *const session = count->session;
@@ -248,8 +281,7 @@ static enum lq_status read_statistics(struct loss_count *count)
         return LQ_OK;
     }
     poll.keeps_memory = true; /* each round adds to `live` */
-    status = lq_session_sleep(session, count->needs_bytes ? BYTES_MILLIS
-                                                          : STATISTICS_MILLIS);
+    status = lq_session_sleep(session, STATISTICS_MILLIS);
     while (lq_poll_next(&poll, &status)) {
         const bool is_last = poll.rounds == STATISTICS_ATTEMPTS;
         bool lacks = false;
@@ -269,7 +301,8 @@ static enum lq_status read_statistics(struct loss_count *count)
         }
         poll.is_done = is_last || !lacks || count->has_shrunk;
     }
-    return status;
+    return status == LQ_OK && !count->has_shrunk ? confirm_sizes(count)
+                                                 : status;
 }
 
 static bool may_read(const struct lq_session *session,
@@ -348,7 +381,6 @@ static enum lq_status examine(struct loss_count *count,
         if (waiting->is_read ||
             !(part->by_key || (lacks_size && !loss->cause.policy))) {
             if (lacks_size) {
-                count->needs_bytes = true;
                 need_statistics(count, queue->name);
             }
             continue;
@@ -400,7 +432,6 @@ static enum lq_status count_losses(struct loss_count *count, bool may_spend)
     enum lq_status status = LQ_OK;
 
     lq_array_init(&count->wanted, sizeof(const char *));
-    count->needs_bytes = false;
     lq_live_init(&count->statistics, count->session->client->vhost,
                  change->arena);
     /* other keys may lead to other queues */

@@ -41,9 +41,8 @@ struct lq_waiting {
     bool sized;       /* `bytes` is known */
     uint64_t bytes;
     uint64_t first_count; /* of a stream: `messages` when it was first not 0 */
-    uint64_t first_count_at; /* lq_now_millis() of `first_count` */
-    bool has_one_segment;    /* of a stream: no age limit drops that segment */
-    bool is_read;            /* as far as the messages can be read */
+    bool has_one_segment; /* of a stream: no age limit drops that segment */
+    bool is_read;         /* as far as the messages can be read */
     /* The run reads them before its first write, and judges again. Until then,
        a loss that depends on their keys, size or expiration is left open. */
     bool is_read_later;

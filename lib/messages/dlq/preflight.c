@@ -461,6 +461,21 @@ static enum lq_status confirm_length(struct lq_dlq_job *job,
     return status;
 }
 
+/* Where too few bytes would push messages out, a later report must agree. */
+static enum lq_status confirm_bytes(struct lq_session *session,
+                                    const struct lq_target_queue *target)
+{
+    const struct lq_queue_limits *const limits = &target->info.limits;
+    struct lq_live_queue *const live =
+        target->node ? lq_live_queue(&session->live, target->queue) : NULL;
+
+    return live && live->bytes > 0 && limits->drops_head &&
+                   limits->bytes != LQ_UNLIMITED
+               ? lq_room_confirm(session, target->queue, session->surveyed_at,
+                                 &live->bytes)
+               : LQ_OK;
+}
+
 static void warn_unchecked(const struct lq_dlq_job *job)
 {
     const struct lq_queue_graph *const graph = job->targets->graph;
@@ -550,6 +565,9 @@ enum lq_status lq_preflight(struct lq_dlq_job *job)
          at && status == LQ_OK; at = at->next) {
         if (lq_target_is_used(at)) {
             status = lq_inflow_open(&job->session, at, job->targets->source);
+            if (status == LQ_OK) {
+                status = confirm_bytes(&job->session, at);
+            }
             if (status == LQ_OK) {
                 status = confirm_length(job, at);
             }

@@ -1,6 +1,8 @@
 #include "messages/transfer/room.h"
 
 #include "broker/read/status.h"
+#include "core/base/clock.h"
+#include "core/base/quantity.h"
 #include "core/model/table.h"
 #include "messages/format/origin.h"
 #include "messages/format/properties.h"
@@ -12,6 +14,26 @@ struct lq_count lq_room_used(uint64_t ready, uint64_t messages, uint64_t bytes)
         return (struct lq_count){true, bytes};
     }
     return (struct lq_count){ready == 0, 0};
+}
+
+enum lq_status lq_room_confirm(struct lq_session *session, const char *queue,
+                               uint64_t reported_at, uint64_t *bytes)
+{
+    const json_t *report = NULL;
+
+    /* not lq_session_sleep(), which would take the consumer's deliveries */
+    while (lq_now_millis() < reported_at + LQ_SIZE_LAG_MILLIS) {
+        if (lq_session_is_cancelled(session)) {
+            return LQ_REFUSED;
+        }
+        lq_sleep(LQ_SLOW_POLL_MILLIS);
+        lq_consumer_heartbeat(session->consumer);
+    }
+    const enum lq_status status =
+        lq_live_ask_report(session->management, &session->live, queue, &report);
+
+    *bytes = lq_max(*bytes, lq_count_in(report, "message_bytes").value);
+    return status;
 }
 
 uint64_t lq_copy_growth(const struct lq_message *message)
