@@ -128,5 +128,25 @@ for saved in all nothing; do
         '0 1 2 3 4 5 6 7' 'every message is there, also after a restart'
 done
 
+# The broker fails in the deletion itself, and the same run rolls back.
+new_vhost
+queue mail 'queue_type = quorum' 'retry_attempts = 0' >old.ini
+sed 's/^\(retention.dead_letter.*\) = /&9/' old.ini >new.ini
+apply -q old.ini
+deletion=$(printf '\0\x32\0\x28\0\0\x0bmail.dlq.v2' | od -An -tx1 | tr -d ' \n')
+mkfifo asked answered
+{
+    read -r <asked
+    node_ctl eval "{ok, _} = ra:delete_cluster([{'${vhost}_mail.dlq.v2', node()}])." >eval.out 2>&1
+    echo >answered
+} &
+at_exit "kill $! 2>/dev/null"
+run_relay "$BROKER_PORT" crash "$deletion" sh -c 'echo >asked; cat answered'
+url=${url/:$BROKER_PORT/:$peer_port} migrate new.ini
+exits 5 'a deletion that leaves its queue without a leader stops the run'
+has "$err" "queue 'mail.dlq.v2' has no leader" 'whose rollback finds that out'
+is "$(api GET "exchanges/$vhost/orders.dlx.v2/bindings/source" | jq -r '.[].destination')" \
+    mail.dlq.v2.lilyq-migrate 'and leaves the binding with the temporary queue'
+
 no_password_shown
 done_testing

@@ -286,6 +286,26 @@ class Gate(Link):
         super().forward(side, data)
 
 
+class Crash(Link):
+    """crash HEX COMMAND...: runs the command when a client first sends these bytes.
+
+    The bytes are dropped, and their connection ends. Other connections pass.
+    """
+
+    has_crashed = threading.Event()
+
+    def __init__(self, digits, *command):
+        self.request, self.command = bytes.fromhex(digits), command
+
+    def forward(self, side, data):
+        if side == CLIENT and self.request in data and not self.has_crashed.is_set():
+            self.has_crashed.set()
+            subprocess.run(self.command, check=True, stdout=subprocess.DEVNULL)
+            self.disconnect()
+            raise ConnectionAbortedError
+        super().forward(side, data)
+
+
 class Faults(Link):
     """faults SPEC...: each connection gets the next SPEC; the last one stays.
 
@@ -356,7 +376,7 @@ class HttpProxy(Link):
 
 
 MODES = {"record": Record, "foreign": Foreign, "unavailable": Unavailable, "decoding": Decoding,
-         "delay": Delay, "throttle": Throttle, "gate": Gate, "faults": Faults,
+         "delay": Delay, "throttle": Throttle, "gate": Gate, "crash": Crash, "faults": Faults,
          "heads": Heads, "skipping": Skipping, "stale": Stale, "http-proxy": HttpProxy}
 
 

@@ -259,8 +259,8 @@ static enum lq_status leave_out_outgrown(const struct lq_rollback *rollback,
 
 /*
  * Leaves out the old quorum queues that have no leader, and so cannot take
- * messages. A queue is asked if the run has missed a leader, or has resumed its
- * replacement: the broker may have crashed while it deleted the queue.
+ * messages. A queue is asked if the run has missed a leader, or if the broker
+ * may have crashed while it deleted the queue, in this run or an earlier one.
  * LQ_REFUSED if there are any; else the status of lq_leader_ask().
  */
 static enum lq_status leave_out_leaderless(const struct lq_rollback *rollback,
@@ -276,6 +276,8 @@ static enum lq_status leave_out_leaderless(const struct lq_rollback *rollback,
         const char *const queue = item->planned[LQ_ORIGINAL]->name;
         const bool is_in_doubt =
             rollback->failed->missed_leader ||
+            lq_execution_deleted(rollback->execution, queue) ==
+                LQ_MAYBE_DELETED ||
             (session->surveyed && item->live[LQ_TEMPORARY]);
         bool is_leaderless = false;
 
