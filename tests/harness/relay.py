@@ -159,15 +159,18 @@ class Unavailable(Record, FirstRefused):
 
 
 class Stale(Link):
-    """stale PATH BODY: the first GET of the path on a connection gets that body."""
+    """stale PATH BODY: the first GET of the path, on any connection, gets that body."""
+
+    answered = set()  # requests; the broker closes a connection that is idle for some seconds
 
     def __init__(self, path, body):
         self.request, self.body = f"GET {path} ".encode(), body.encode()
 
     def forward(self, side, data):
-        if side == CLIENT and self.body and data.startswith(self.request):
+        if side == CLIENT and data.startswith(self.request) and self.request not in self.answered:
+            self.answered.add(self.request)
             head = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(self.body)
-            side, data, self.body = SERVER, head + self.body, None
+            side, data = SERVER, head + self.body
         super().forward(side, data)
 
 
