@@ -8,7 +8,7 @@ from harness import broker
 from harness.balancer import balanced
 from harness.fixture import entry
 from harness.nodes import (CUT_OFF, RECONNECT, VICTIM, await_whole, evaluate, has_khepri, lagging,
-                           on_node)
+                           late_acknowledgements, on_node)
 
 from members import NUMBERS, QUORUM, RAISED, UNBIND_JOBS, before, run_cases
 
@@ -48,6 +48,23 @@ def migrates_behind_a_balancer(test):
         assert f"{len(NAMES) * len(NUMBERS)} messages moved" in result.last_line, result
     for name in NAMES:
         assert test.take(name) == NUMBERS, name
+
+
+def moves_each_message_once_if_acknowledgements_are_late(test):
+    for queue_type in "classic", "quorum":
+        names = [f"{name}.{queue_type}" for name in NAMES[:2]]
+        file = test.file.read_text() if test.file.exists() else ""
+        test.lilyq.node = 1
+        test.run(file + "".join(entry(name, retry_attempts=0) for name in names), "apply")
+        for name in names:
+            test.fill(NUMBERS, key=name)
+        test.lilyq.node = 2
+        with late_acknowledgements(1):
+            result = test.run(file + "".join(entry(name, 2000, queue_type=queue_type,
+                                                   retry_attempts=0) for name in names), "migrate")
+        assert f"{len(names) * len(NUMBERS)} messages moved" in result.last_line, result
+        for name in names:
+            assert test.take(name) == NUMBERS, name
 
 
 def replays_through_a_new_exchange_behind_a_balancer(test):
@@ -120,6 +137,7 @@ def rolls_back_through_the_next_url_when_its_node_is_cut_off(test):
 
 CASES = (
     migrates_behind_a_balancer,
+    moves_each_message_once_if_acknowledgements_are_late,
     replays_through_a_new_exchange_behind_a_balancer,
     applies_through_a_node_that_lags,
     rolls_back_while_the_api_lags,

@@ -23,6 +23,14 @@ LAG = """Store = {rabbitmq_metadata, node()},
         erlang:suspend_process(whereis(Process)), timer:sleep(%d),
         erlang:resume_process(whereis(Process)),
         receive stop -> ok after 20 -> Lag() end end))."""
+# Through these processes, other nodes send messages and acknowledgements to classic queues.
+SLOW_DELEGATES = """Delegates = [Name || Name <- registered(),
+                          re:run(atom_to_list(Name), "^delegate_[0-9]+$") /= nomatch],
+    [_ | _] = Delegates,
+    register(slow, spawn(fun Slow() ->
+        [erlang:suspend_process(whereis(Name)) || Name <- Delegates], timer:sleep(%d),
+        [erlang:resume_process(whereis(Name)) || Name <- Delegates],
+        receive stop -> ok after 1 -> Slow() end end))."""
 # With another cookie for its peers, neither side can connect again.
 CUT_OFF = """persistent_term:put(peers, nodes()),
     [{erlang:set_cookie(Peer, cut), erlang:disconnect_node(Peer)}
@@ -58,6 +66,16 @@ def lagging(millis=LAG_MILLIS):
         yield
     finally:
         evaluate(VICTIM, "lag ! stop.")
+
+
+@contextlib.contextmanager
+def late_acknowledgements(node):
+    """Let a node's classic queues get acknowledgements from other nodes late."""
+    evaluate(node, SLOW_DELEGATES % LAG_MILLIS)
+    try:
+        yield
+    finally:
+        evaluate(node, "slow ! stop.")
 
 
 def await_whole():

@@ -14,6 +14,7 @@ struct lq_consumer {
     uint8_t tag_bytes[NAME_MAX_BYTES];
     unsigned starts;
     bool cancelling; /* basic.cancel is sent, and not answered */
+    bool is_kept;    /* the channel, by lq_consumer_keep() */
 };
 
 enum lq_status lq_consumer_open(const struct lq_connection *connection,
@@ -161,12 +162,18 @@ static const char *next_tag(struct lq_consumer *consumer)
                      ++consumer->starts);
 }
 
+/* Begins a start or a visit, on a new channel if the last channel was kept. */
 static enum lq_status send_prefetch(struct lq_consumer *consumer,
                                     unsigned prefetch)
 {
-    return lq_carrier_send(
-        &consumer->carrier, AMQP_BASIC_QOS_METHOD,
-        &(amqp_basic_qos_t){.prefetch_count = (uint16_t)prefetch});
+    amqp_basic_qos_t method = {.prefetch_count = (uint16_t)prefetch};
+    const enum lq_status status =
+        consumer->is_kept ? lq_carrier_leave(&consumer->carrier) : LQ_OK;
+
+    consumer->is_kept = false;
+    return status == LQ_OK ? lq_carrier_send(&consumer->carrier,
+                                             AMQP_BASIC_QOS_METHOD, &method)
+                           : status;
 }
 
 static enum lq_status start(struct lq_consumer *consumer, const char *queue,
@@ -511,6 +518,17 @@ enum lq_status lq_consumer_leave(struct lq_consumer *consumer)
 {
     forget(consumer);
     return lq_carrier_leave(&consumer->carrier);
+}
+
+void lq_consumer_keep(struct lq_consumer *consumer)
+{
+    forget(consumer);
+    consumer->is_kept = true;
+}
+
+void lq_consumer_reuse(struct lq_consumer *consumer)
+{
+    consumer->is_kept = false;
 }
 
 enum lq_status lq_consumer_sync(struct lq_consumer *consumer,

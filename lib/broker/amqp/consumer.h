@@ -191,8 +191,8 @@ enum lq_status lq_consumer_stop(struct lq_consumer *consumer,
  * `multiple`, they settle all open deliveries up to this one, and with tag 0
  * all of them. The broker closes the channel (406) if there is none, except for
  * tag 0. The settlement is on its way when the function returns;
- * lq_consumer_sync() proves that it has arrived. LQ_REFUSED, with nothing sent,
- * when the channel is closed.
+ * lq_consumer_sync() proves that it has reached the connection's node.
+ * LQ_REFUSED, with nothing sent, when the channel is closed.
  */
 enum lq_status lq_consumer_ack(struct lq_consumer *consumer, uint64_t tag,
                                bool multiple) LQ_CHECK;
@@ -208,6 +208,18 @@ enum lq_status lq_consumer_let_go(struct lq_consumer *consumer,
 
 /* The same without waiting, for a consumer that holds nothing. */
 enum lq_status lq_consumer_leave(struct lq_consumer *consumer) LQ_CHECK;
+
+/*
+ * In place of lq_consumer_leave(), keeps the channel open until the next start
+ * or visit. From RabbitMQ 3.13 on, a classic queue on another node may learn
+ * that a channel has closed before it gets the channel's last acknowledgements.
+ * It then requeues those messages. No AMQP method waits for that queue to get
+ * the acknowledgements.
+ */
+void lq_consumer_keep(struct lq_consumer *consumer);
+
+/* Lets the next start, which is of a classic queue, use a kept channel. */
+void lq_consumer_reuse(struct lq_consumer *consumer);
 
 /*
  * Waits until the broker has taken everything that was sent, by a passive

@@ -336,6 +336,8 @@ static enum lq_status attempt(struct lq_move *move, struct lq_drain *drain)
         .follower = move->follower,
         .may_fill = true,
         .doubts_zero = doubts_zero(move),
+        .is_classic =
+            move->step->kind == LQ_STEP_MOVE && move->step->type == LQ_CLASSIC,
         .is_recounted = move->is_grouped,
         .count = move->is_counted ? &move->source_before : NULL,
         .window = move->headroom.count > 0 ? OVERFILL_WINDOW : move->paced,

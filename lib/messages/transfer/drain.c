@@ -470,7 +470,8 @@ static enum lq_status stop_consuming(struct drain_round *round,
 
 /*
  * Requeues what was not moved and closes the channel, since the next queue of
- * this name may be of another type. `*left`: there was something to requeue.
+ * this name may be of another type. The channel of an emptied classic queue is
+ * closed later. `*left`: there was something to requeue.
  */
 static enum lq_status unsubscribe(struct drain_round *round, bool *left)
 {
@@ -487,7 +488,9 @@ static enum lq_status unsubscribe(struct drain_round *round, bool *left)
     if (status == LQ_OK) {
         status = settle_source(round, left);
     }
-    if (status == LQ_OK) {
+    if (status == LQ_OK && !*left && round->drain->is_classic) {
+        lq_consumer_keep(consumer);
+    } else if (status == LQ_OK) {
         status = *left ? lq_consumer_let_go(consumer, &answer)
                        : lq_consumer_leave(consumer);
     }
@@ -515,6 +518,10 @@ static enum lq_status subscribe(const struct drain_round *round)
         queue ? lq_live_argument(&queue->arguments, "x-single-active-consumer")
               : NULL;
     struct lq_answer answer;
+
+    if (round->drain->is_classic) {
+        lq_consumer_reuse(session->consumer);
+    }
     const enum lq_status status =
         single && single->number
             ? lq_consumer_start(session->consumer, from, prefetch, &answer)

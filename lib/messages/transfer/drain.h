@@ -62,6 +62,7 @@ struct lq_drain {
     bool is_fed;      /* messages keep arriving: end once the backlog stops
                          shrinking */
     bool doubts_zero; /* consume even if it counts 0: only a leader delivers */
+    bool is_classic;  /* the source is known to be a classic queue */
     /* The caller counts the source again, so a short backlog is enough. */
     bool is_recounted;
     const struct lq_queue_stats *count; /* of the source, just taken; or NULL */
