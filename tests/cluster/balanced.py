@@ -67,6 +67,19 @@ def moves_each_message_once_if_acknowledgements_are_late(test):
             assert test.take(name) == NUMBERS, name
 
 
+def leaves_no_dead_letter_if_acknowledgements_are_late(test):
+    for queue in "dead", "jobs":
+        test.vhost.channel.queue_declare(queue, durable=True)
+    test.lilyq.node = 2
+    replay = "replay", "--to-queue", "jobs", "--rate", "max", "--allow-no-consumer"
+    with late_acknowledgements(1):
+        for command in replay, ("discard",):
+            test.fill(NUMBERS, exchange="", key="dead")
+            test.lilyq.require("dlq", *command, "--dlq", "dead", "--expect", str(len(NUMBERS)))
+            assert test.take("dead") == [], command
+    assert test.take() == NUMBERS
+
+
 def replays_through_a_new_exchange_behind_a_balancer(test):
     channel = test.vhost.channel
     for queue in "dead", *NAMES:
@@ -138,6 +151,7 @@ def rolls_back_through_the_next_url_when_its_node_is_cut_off(test):
 CASES = (
     migrates_behind_a_balancer,
     moves_each_message_once_if_acknowledgements_are_late,
+    leaves_no_dead_letter_if_acknowledgements_are_late,
     replays_through_a_new_exchange_behind_a_balancer,
     applies_through_a_node_that_lags,
     rolls_back_while_the_api_lags,

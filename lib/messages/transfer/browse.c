@@ -945,6 +945,10 @@ enum lq_status lq_browse_requeue(struct lq_browse *browse)
         status = lq_worse(status, finish_follower(browse->follower));
         browse->follower = NULL;
     }
+    if (status == LQ_OK && browse->acked > 0 &&
+        browse->queue->rules.type == LQ_CLASSIC) {
+        lq_acks_await(browse->session, browse->queue->name);
+    }
     return status;
 }
 

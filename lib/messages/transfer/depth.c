@@ -14,6 +14,8 @@
 
 /* For messages that were routed just before, and for a new leader's totals. */
 #define SETTLE_MILLIS 1000
+/* For acknowledgements to reach a queue on another node. */
+#define ACKS_MILLIS 2000
 /* Passive declares that share a channel. A slow leader delays those behind. */
 #define COUNTS_PER_CHANNEL 16
 #define DEPTHS_PER_CHANNEL 2
@@ -175,6 +177,31 @@ void lq_totals_add(struct lq_map *totals, const json_t *queues)
             *item = lq_totals_in(queue);
             lq_map_keep(totals, lq_json_get_text(queue, "name", ""), item);
         }
+    }
+}
+
+void lq_acks_await(struct lq_session *session, const char *queue)
+{
+    struct lq_diags *const diags = session->diags;
+    const struct lq_diags before = *diags;
+    struct lq_poll poll =
+        lq_poll_of(session, ACKS_MILLIS, LQ_QUICK_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
+
+    while (session->management && lq_poll_next(&poll, &status)) {
+        struct lq_arena *const arena = diags->arena;
+        json_t *answer = NULL;
+
+        status = lq_management_json(
+            session->management,
+            lq_format(arena, "queues/%s/%s" LQ_TOTALS_QUERY,
+                      lq_url_encode(arena, session->connection.vhost),
+                      lq_url_encode(arena, queue)),
+            LQ_JSON_IF_ANY, &answer);
+        poll.is_done = lq_totals_in(answer).unacked.value == 0;
+    }
+    if (status != LQ_OK) {
+        lq_diags_rewind(diags, &before);
     }
 }
 

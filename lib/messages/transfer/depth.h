@@ -107,6 +107,14 @@ enum lq_status lq_totals_update_live(struct lq_management *management,
                                      struct lq_diags *diags,
                                      struct lq_live *live) LQ_CHECK;
 
+/*
+ * Waits briefly until the management API shows no unacknowledged message in a
+ * classic queue, so that closing a channel requeues nothing that it has
+ * acknowledged: see lq_consumer_keep(). Other clients may hold messages, so
+ * neither the end of the time nor a failure of the API is an error.
+ */
+void lq_acks_await(struct lq_session *session, const char *queue);
+
 /* All that a queue holds, as of the last lq_depth_read(). */
 struct lq_depth {
     const char *queue;
