@@ -67,9 +67,26 @@ class Recorder(relay.Link):
 class Amqp(Recorder):
     """Records methods without their channel, and messages with their properties and body."""
 
+    def __init__(self, lines):
+        super().__init__(lines)
+        self.acked = {}  # by channel: the last acknowledged delivery tag
+        self.earlier = {}  # the same when the channel's last consumer started
+
+    def count_from_consumer(self, frame):
+        """Give an acknowledgement the tag that it would have if each consumer had a new channel."""
+        channel, method = frame.channel_number, frame.method
+        if method.NAME == "Channel.Open":
+            self.acked[channel] = self.earlier[channel] = 0
+        elif method.NAME == "Basic.Consume":
+            self.earlier[channel] = self.acked[channel]
+        elif method.NAME == "Basic.Ack" and method.delivery_tag:
+            self.acked[channel] = method.delivery_tag
+            method.delivery_tag -= self.earlier[channel]
+
     def take(self):
         length, frame = pika.frame.decode_frame(self.pending)
         if isinstance(frame, pika.frame.Method):
+            self.count_from_consumer(frame)
             fields = vars(frame.method)
             if WRITES.match(frame.method.NAME) and not fields.get("passive"):
                 self.add(frame.method.NAME, fields)
