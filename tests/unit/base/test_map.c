@@ -106,6 +106,23 @@ static void allocates_nothing_within_the_room_made(void **state)
     assert_ptr_equal(map->slots, slots);
 }
 
+static void overwrites_no_key_that_a_copy_added(void **state)
+{
+    struct lq_map *const map = *state;
+    struct lq_map copy;
+    int one = 1;
+    int two = 2;
+
+    assert_int_equal(lq_map_reserve(map, 2), LQ_OK);
+    copy = *map;
+    assert_ptr_equal(lq_map_keep(&copy, "one", &one), &one);
+    assert_ptr_equal(lq_map_keep(map, "two", &two), &two);
+    assert_ptr_equal(lq_map_get(&copy, "one"), &one);
+    assert_int_equal(lq_map_reserve(map, 1000), LQ_OK);
+    assert_ptr_equal(lq_map_get(map, "one"), &one);
+    assert_ptr_equal(lq_map_get(map, "two"), &two);
+}
+
 static void makes_no_room_that_is_there(void **state)
 {
     struct lq_map *const map = *state;
@@ -138,6 +155,7 @@ int main(void)
         TEST(holds_thousands_of_keys),
         TEST(keeps_keys_when_room_is_made),
         TEST(allocates_nothing_within_the_room_made),
+        TEST(overwrites_no_key_that_a_copy_added),
         TEST(makes_no_room_that_is_there),
         TEST(reports_a_lack_of_memory),
     };
