@@ -432,8 +432,8 @@ static enum lq_status lint_graph(const void *context,
     if (live != check.graph->live) {
         struct lq_queue_graph *const graph = lq_alloc(arena, sizeof(*graph));
 
-        if (!graph || lq_queue_graph_build_like(live, &check.graph->policies,
-                                                arena, graph) != LQ_OK) {
+        if (!graph || lq_queue_graph_build_like(live, check.graph, arena,
+                                                graph) != LQ_OK) {
             return LQ_NOMEM;
         }
         check.graph = graph;

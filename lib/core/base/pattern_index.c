@@ -30,17 +30,21 @@ struct lq_pattern_index {
     struct lq_arena *arena;
     size_t capacity;
     size_t count;
-    struct lq_map buckets; /* struct literal_bucket, by literal */
-    bool has_length[LITERAL_MAX + 1];
-    bool begins_literal[UCHAR_MAX + 1]; /* by folded byte */
-    size_t *unfiled; /* the patterns without literals, ascending */
+    struct lq_map buckets;               /* struct literal_bucket, by literal */
+    bool has_length[2][LITERAL_MAX + 1]; /* [1]: of a literal before '$' */
+    bool begins_literal[UCHAR_MAX + 1];  /* by folded byte */
+    size_t *unfiled; /* the ranks of the patterns without literals, ascending */
     size_t unfiled_count;
-    size_t *found; /* the last answer */
-    bool *is_found;
+    size_t *found;  /* the last answer */
+    bool *is_found; /* by rank */
+    /* The order of an answer. NULL: the rank of a pattern is its number. */
+    const size_t *ranks;   /* by number */
+    const size_t *numbers; /* by rank */
 };
 
 struct required_literal {
     const char *text;
+    bool ends_line; /* a '$' follows it */
     struct required_literal *next;
 };
 
@@ -79,7 +83,7 @@ static void keep_better(struct literal_set *best, struct literal_set other)
 }
 
 static void offer(const struct pattern_reader *reader, const char *text,
-                  size_t length, struct literal_set *best)
+                  size_t length, bool ends_line, struct literal_set *best)
 {
     struct lq_arena *const arena = reader->index->arena;
     struct required_literal *const literal =
@@ -87,6 +91,7 @@ static void offer(const struct pattern_reader *reader, const char *text,
 
     if (literal) {
         literal->text = lq_strndup(arena, text, length);
+        literal->ends_line = ends_line;
         const struct literal_bucket *const bucket =
             lq_map_get(&reader->index->buckets, literal->text);
         keep_better(best, (struct literal_set){
@@ -124,7 +129,8 @@ static void read_run(struct pattern_reader *reader, struct literal_set *best)
         reader->at += literal_width(reader->at);
         run[length++] = fold(reader->at[-1]);
     }
-    offer(reader, run, length - is_quantifier(*reader->at), best);
+    offer(reader, run, length - is_quantifier(*reader->at),
+          *reader->at == '$' && !is_quantifier(reader->at[1]), best);
 }
 
 /* Reads \Q...\E in the same way; of a long text, only its beginning. */
@@ -144,7 +150,7 @@ static void read_quoted(struct pattern_reader *reader, struct literal_set *best)
         run[length] = fold(text[length]);
     }
     reader->at = end + 2;
-    offer(reader, run, length - is_quantifier(*reader->at), best);
+    offer(reader, run, length - is_quantifier(*reader->at), false, best);
 }
 
 /* Bytes of a name such as [:alpha:] at `at`, or 0 for none. */
@@ -274,8 +280,10 @@ struct lq_pattern_index *lq_pattern_index_new(size_t capacity,
     return arena->failed ? NULL : index;
 }
 
-static void file_under(struct lq_pattern_index *index, const char *literal)
+static void file_under(struct lq_pattern_index *index,
+                       const struct required_literal *required)
 {
+    const char *const literal = required->text;
     struct posting *const posting = lq_alloc(index->arena, sizeof(*posting));
     struct literal_bucket *const fresh = lq_alloc(index->arena, sizeof(*fresh));
     struct literal_bucket *const bucket =
@@ -286,7 +294,7 @@ static void file_under(struct lq_pattern_index *index, const char *literal)
             index->count, bucket->first ? bucket->first->count + 1 : 1,
             bucket->first};
         bucket->first = posting;
-        index->has_length[strlen(literal)] = true;
+        index->has_length[required->ends_line][strlen(literal)] = true;
         index->begins_literal[(unsigned char)*literal] = true;
     }
 }
@@ -305,12 +313,12 @@ void lq_pattern_index_add(struct lq_pattern_index *index, const char *pattern)
         index->unfiled[index->unfiled_count++] = index->count;
     }
     for (; literal; literal = literal->next) {
-        file_under(index, literal->text);
+        file_under(index, literal);
     }
     ++index->count;
 }
 
-/* Appends to `count` patterns those under a literal; returns the new count. */
+/* Adds the ranks under a literal to `count` found; returns the new count. */
 static size_t collect(struct lq_pattern_index *index, const char *literal,
                       size_t count)
 {
@@ -319,9 +327,12 @@ static size_t collect(struct lq_pattern_index *index, const char *literal,
 
     for (const struct posting *at = bucket ? bucket->first : NULL; at;
          at = at->next) {
-        if (!index->is_found[at->pattern]) {
-            index->is_found[at->pattern] = true;
-            index->found[count++] = at->pattern;
+        const size_t rank =
+            index->ranks ? index->ranks[at->pattern] : at->pattern;
+
+        if (!index->is_found[rank]) {
+            index->is_found[rank] = true;
+            index->found[count++] = rank;
         }
     }
     return count;
@@ -363,7 +374,9 @@ size_t lq_pattern_index_find(struct lq_pattern_index *index, const char *name,
         for (size_t i = 0; i < LITERAL_MAX && name[i]; ++i) {
             part[i] = fold(name[i]);
             part[i + 1] = '\0';
-            if (index->has_length[i + 1]) {
+            if (index->has_length[0][i + 1] ||
+                (index->has_length[1][i + 1] &&
+                 (!name[i + 1] || name[i + 1] == '\n'))) {
                 count = collect(index, part, count);
             }
         }
@@ -375,6 +388,41 @@ size_t lq_pattern_index_find(struct lq_pattern_index *index, const char *name,
         qsort(index->found, count, sizeof(size_t), compare_numbers);
     }
     merge_unfiled(index, count);
+    count += index->unfiled_count;
+    for (size_t i = 0; index->numbers && i < count; ++i) {
+        index->found[i] = index->numbers[index->found[i]];
+    }
     *out = index->found;
-    return count + index->unfiled_count;
+    return count;
+}
+
+struct lq_pattern_index *
+lq_pattern_index_reordered(const struct lq_pattern_index *index,
+                           const size_t *numbers, struct lq_arena *arena)
+{
+    struct lq_pattern_index *const copy =
+        lq_pattern_index_new(index->count, arena);
+    size_t *const ranks = lq_alloc_array(arena, index->count, sizeof(*ranks));
+
+    if (!copy || !ranks) {
+        return NULL;
+    }
+    copy->count = index->count;
+    copy->buckets = index->buckets;
+    memcpy(copy->has_length, index->has_length, sizeof(copy->has_length));
+    memcpy(copy->begins_literal, index->begins_literal,
+           sizeof(copy->begins_literal));
+    copy->ranks = ranks;
+    copy->numbers = numbers;
+    for (size_t i = 0; i < index->count; ++i) {
+        ranks[numbers[i]] = i;
+    }
+    for (size_t i = 0; i < index->unfiled_count; ++i) {
+        const size_t rank = index->unfiled[i];
+
+        copy->unfiled[copy->unfiled_count++] =
+            ranks[index->numbers ? index->numbers[rank] : rank];
+    }
+    qsort(copy->unfiled, copy->unfiled_count, sizeof(size_t), compare_numbers);
+    return copy;
 }

@@ -29,4 +29,13 @@ void lq_pattern_index_add(struct lq_pattern_index *index, const char *pattern);
 size_t lq_pattern_index_find(struct lq_pattern_index *index, const char *name,
                              const size_t **out);
 
+/*
+ * A copy that answers in the order of `numbers`, which lists each pattern once.
+ * It borrows `index` and `numbers`, and neither index takes further patterns.
+ * NULL when out of memory.
+ */
+struct lq_pattern_index *
+lq_pattern_index_reordered(const struct lq_pattern_index *index,
+                           const size_t *numbers, struct lq_arena *arena);
+
 #endif

@@ -142,12 +142,63 @@ static int compare(const void *left, const void *right)
     return a->index < b->index ? -1 : a->index > b->index;
 }
 
+/*
+ * Shares all of `known` but its order within each priority. False if it has
+ * other policies, or a pattern that took too many steps and matches no more.
+ */
+static bool share(const struct lq_array *policies,
+                  const struct lq_ready_policies *known, struct lq_arena *arena,
+                  struct lq_ready_policies *out)
+{
+    const size_t count = known->count;
+    const struct lq_ready_policy *const items = known->items;
+
+    if (count != policies->count || count != known->by_name.count) {
+        return false;
+    }
+    size_t *const numbers = lq_alloc_array(arena, count, sizeof(*numbers));
+    /* by item: where its priority begins, and the ranks given from there */
+    struct {
+        size_t first, given;
+    } *const ranks = lq_alloc_array(arena, count, sizeof(*ranks));
+
+    if (!numbers || !ranks) {
+        return false;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        if (lq_regex_is_spent(items[i].pattern)) {
+            return false;
+        }
+        ranks[i].first =
+            i > 0 && items[i - 1].policy->priority == items[i].policy->priority
+                ? ranks[i - 1].first
+                : i;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_live_policy_at(policies, i);
+        const struct lq_ready_policy *const item =
+            lq_map_get(&known->by_name, policy->name);
+
+        if (!item || item->policy != policy) {
+            return false;
+        }
+        const size_t first = ranks[item - items].first;
+        numbers[first + ranks[first].given++] = (size_t)(item - items);
+    }
+    out->items = known->items;
+    out->count = count;
+    out->by_name = known->by_name;
+    out->index = lq_pattern_index_reordered(known->index, numbers, arena);
+    return true;
+}
+
 static void make_ready(const struct lq_live *live,
                        const struct lq_array *policies,
-                       const struct lq_map *known, struct lq_arena *arena,
-                       struct lq_ready_policies *out)
+                       const struct lq_ready_policies *known,
+                       struct lq_arena *arena, struct lq_ready_policies *out)
 {
-    if (policies->count == 0) {
+    if (policies->count == 0 || share(policies, known, arena, out)) {
         return;
     }
     out->items = lq_alloc_array(arena, policies->count, sizeof(*out->items));
@@ -160,15 +211,6 @@ static void make_ready(const struct lq_live *live,
 
         item->policy = lq_live_policy_at(policies, i);
         item->index = i;
-        const struct lq_ready_policy *const same =
-            lq_map_get(known, item->policy->name);
-
-        if (same && same->policy == item->policy &&
-            !lq_regex_is_spent(same->pattern)) {
-            *item = *same;
-            item->index = i;
-            continue;
-        }
         for (int target = 0; target < LQ_TARGET_COUNT; ++target) {
             item->applies[target] =
                 lq_policy_applies(live, item->policy, (enum lq_target)target);
@@ -204,10 +246,9 @@ enum lq_status lq_policies_init_like(struct lq_policies *policies,
         .live = live,
         .policies.reports = live,
         .operator_policies = {.reports = live, .of_operator = true}};
-    make_ready(live, &live->policies, &known->policies.by_name, arena,
+    make_ready(live, &live->policies, &known->policies, arena,
                &policies->policies);
-    make_ready(live, &live->operator_policies,
-               &known->operator_policies.by_name, arena,
+    make_ready(live, &live->operator_policies, &known->operator_policies, arena,
                &policies->operator_policies);
     return lq_arena_status(arena, LQ_OK);
 }
@@ -283,14 +324,16 @@ static const struct lq_ready_policy *
 reported_by(const struct lq_ready_policies *all, enum lq_target target,
             const char *name)
 {
+    const bool is_exchange = target == LQ_TARGET_EXCHANGE;
     const struct lq_live_exchange *const exchange =
-        lq_live_exchange(all->reports, name);
-    const struct lq_live_queue *const queue = lq_live_queue(all->reports, name);
+        is_exchange ? lq_live_exchange(all->reports, name) : NULL;
+    const struct lq_live_queue *const queue =
+        is_exchange ? NULL : lq_live_queue(all->reports, name);
     const char *policy = NULL;
 
-    if (target != LQ_TARGET_EXCHANGE && queue) {
+    if (queue) {
         policy = all->of_operator ? queue->operator_policy : queue->policy;
-    } else if (target == LQ_TARGET_EXCHANGE && exchange && !all->of_operator) {
+    } else if (exchange && !all->of_operator) {
         policy = exchange->policy;
     }
     return policy ? lq_map_get(&all->by_name, policy) : NULL;

@@ -87,7 +87,10 @@ enum lq_status lq_policies_init(struct lq_policies *policies,
                                 const struct lq_live *live,
                                 struct lq_arena *arena) LQ_CHECK;
 
-/* The same, sharing the compiled patterns of `known`, for the same broker. */
+/*
+ * The same, but fast where `live` only lists the policies of `known` in another
+ * order. `items` are then those of `known`, and only `index` has the new order.
+ */
 enum lq_status lq_policies_init_like(struct lq_policies *policies,
                                      const struct lq_live *live,
                                      const struct lq_policies *known,

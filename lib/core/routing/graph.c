@@ -41,16 +41,19 @@ static void read_settings(struct lq_queue_node *node)
     node->ttl = lq_queue_number(node, "x-message-ttl");
 }
 
+/* `known` is the queue's node under other policies, or NULL. */
 static void add_node(struct lq_queue_graph *graph,
-                     const struct lq_live_queue *queue)
+                     const struct lq_live_queue *queue,
+                     const struct lq_queue_node *known)
 {
     struct lq_queue_node *const node = &graph->nodes[graph->count++];
 
     node->queue = queue;
     node->type = type_of(graph->live, queue);
-    node->hints = lq_name_hints(queue->name);
+    node->hints = known ? known->hints : lq_name_hints(queue->name);
     node->ttl = -1;
-    node->bindings = lq_live_bindings_to(graph->live, queue->name);
+    node->bindings =
+        known ? known->bindings : lq_live_bindings_to(graph->live, queue->name);
     node->facts.arguments = &queue->arguments;
     lq_map_keep(&graph->index, queue->name, node);
     if (lq_queue_is(node, "stream")) {
@@ -85,23 +88,33 @@ static int compare_queues(const void *left, const void *right)
     return strcmp((*a)->name, (*b)->name);
 }
 
-static enum lq_status add_nodes(struct lq_queue_graph *graph)
+static enum lq_status add_nodes(struct lq_queue_graph *graph,
+                                const struct lq_queue_graph *known)
 {
     const size_t count = graph->live->queues.count;
-    const struct lq_live_queue **const sorted = lq_clone(
-        graph->arena, graph->live->queues.items, count * sizeof(void *));
 
     graph->nodes = lq_alloc_array(graph->arena, count, sizeof(*graph->nodes));
     graph->most_hops = lq_min_size(4 * count + 1, MOST_HOPS);
     graph->hops =
         lq_alloc_array(graph->arena, graph->most_hops, sizeof(*graph->hops));
-    if (!sorted || !graph->nodes ||
-        lq_map_reserve(&graph->index, count) != LQ_OK) {
+    if (!graph->nodes || lq_map_reserve(&graph->index, count) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    if (known) {
+        for (size_t i = 0; i < count; ++i) {
+            add_node(graph, known->nodes[i].queue, &known->nodes[i]);
+        }
+        return lq_arena_status(graph->arena, LQ_OK);
+    }
+    const struct lq_live_queue **const sorted = lq_clone(
+        graph->arena, graph->live->queues.items, count * sizeof(void *));
+
+    if (!sorted) {
         return LQ_NOMEM;
     }
     qsort(sorted, count, sizeof(void *), compare_queues);
     for (size_t i = 0; i < count; ++i) {
-        add_node(graph, sorted[i]);
+        add_node(graph, sorted[i], NULL);
     }
     return lq_arena_status(graph->arena, LQ_OK);
 }
@@ -191,21 +204,23 @@ enum lq_status lq_queue_graph_build(const struct lq_live *live,
                                     struct lq_arena *arena,
                                     struct lq_queue_graph *out)
 {
-    return lq_queue_graph_build_like(live, &(struct lq_policies){0}, arena,
-                                     out);
+    return lq_queue_graph_build_like(live, NULL, arena, out);
 }
 
 enum lq_status lq_queue_graph_build_like(const struct lq_live *live,
-                                         const struct lq_policies *known,
+                                         const struct lq_queue_graph *known,
                                          struct lq_arena *arena,
                                          struct lq_queue_graph *out)
 {
     *out = (struct lq_queue_graph){.live = live, .arena = arena};
     lq_map_init(&out->index, arena);
-    if (lq_policies_init_like(&out->policies, live, known, arena) == LQ_OK) {
+    if (lq_policies_init_like(&out->policies, live,
+                              known ? &known->policies
+                                    : &(struct lq_policies){0},
+                              arena) == LQ_OK) {
         out->router = lq_router_new(live, &out->policies, arena);
     }
-    if (!out->router || add_nodes(out) != LQ_OK) {
+    if (!out->router || add_nodes(out, known) != LQ_OK) {
         return LQ_NOMEM;
     }
     lq_graph_add_former_keys(out);

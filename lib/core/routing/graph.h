@@ -69,9 +69,12 @@ enum lq_status lq_queue_graph_build(const struct lq_live *live,
                                     struct lq_arena *arena,
                                     struct lq_queue_graph *out) LQ_CHECK;
 
-/* The same, with `known` as in lq_policies_init_like(). */
+/*
+ * The same, but faster with `known`, which may be NULL: the graph of a virtual
+ * host that differs from `live` only in the order of its policies.
+ */
 enum lq_status lq_queue_graph_build_like(const struct lq_live *live,
-                                         const struct lq_policies *known,
+                                         const struct lq_queue_graph *known,
                                          struct lq_arena *arena,
                                          struct lq_queue_graph *out) LQ_CHECK;
 

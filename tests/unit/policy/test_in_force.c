@@ -141,6 +141,39 @@ static void shares_no_pattern_that_took_too_many_steps(void **state)
         lq_policies_find(&next, LQ_TARGET_CLASSIC, "a").policy.policy);
 }
 
+static void follows_another_order_within_each_priority(void **state)
+{
+    struct scene scene;
+    struct lq_policies first;
+    struct lq_policies next;
+    struct lq_live reversed;
+
+    open_scene(&scene, *state);
+    add_policy(&scene.live, "low ^q", 0, "expires=1");
+    add_policy(&scene.live, "a ^q", 1, "expires=2");
+    add_policy(&scene.live, "b ^q", 1, "expires=3");
+    add_policy(&scene.live, "last ^q", 0, "expires=4");
+    assert_int_equal(lq_policies_init(&first, &scene.live, scene.live.arena),
+                     LQ_OK);
+    reversed = scene.live;
+    reversed.first_wins_ties = true;
+    lq_array_init(&reversed.policies, sizeof(void *));
+    for (size_t i = scene.live.policies.count; i-- > 0;) {
+        lq_array_add(&reversed.policies, lq_array_at(&scene.live.policies, i),
+                     scene.live.arena);
+    }
+    assert_int_equal(
+        lq_policies_init_like(&next, &reversed, &first, scene.live.arena),
+        LQ_OK);
+    assert_ptr_equal(next.policies.items, first.policies.items);
+    assert_string_equal(
+        lq_policies_find(&next, LQ_TARGET_CLASSIC, "q").policy.policy->name,
+        "b");
+    assert_string_equal(
+        lq_policies_find(&first, LQ_TARGET_CLASSIC, "q").policy.policy->name,
+        "a");
+}
+
 static void keeps_to_the_scope_of_a_policy(void **state)
 {
     static const struct {
@@ -274,6 +307,7 @@ int main(void)
         TEST(is_certain_of_nothing_below_an_unknown_match),
         TEST(names_a_rival_of_unknown_match),
         TEST(shares_no_pattern_that_took_too_many_steps),
+        TEST(follows_another_order_within_each_priority),
         TEST(keeps_to_the_scope_of_a_policy),
         TEST(passes_over_what_a_type_of_queue_does_not_support),
         TEST(knows_what_is_supported_by_version),

@@ -63,6 +63,8 @@ static void leaves_out_no_pattern_that_matches(void **state)
                                          "B",
                                          "(?i:A)",
                                          "(?-i)",
+                                         "(?m)",
+                                         "b$",
                                          "(?=ab)",
                                          "(?<!b)",
                                          "(?<=a)",
@@ -72,8 +74,8 @@ static void leaves_out_no_pattern_that_matches(void **state)
                                          "[^[:digit:]]",
                                          "[[:]",
                                          "\\H"};
-    static const char *const letters[] = {"a", "b", "1", ".",
-                                          "A", "B", "]", "{"};
+    static const char *const letters[] = {"a", "b", "1", ".", "A",
+                                          "B", "]", "{", "\n"};
     struct lq_arena *const arena = &((struct fixture *)*state)->arena;
     struct lq_pattern_index *const index =
         lq_pattern_index_new(PATTERNS, arena);
@@ -135,6 +137,60 @@ static void tells_patterns_apart_by_any_part(void **state)
     }
 }
 
+/* An index of "^jobs\.0$" to "^jobs\.398$", and of ".*" as the last. */
+static struct lq_pattern_index *index_of_jobs(struct lq_arena *arena)
+{
+    struct lq_pattern_index *const index =
+        lq_pattern_index_new(PATTERNS, arena);
+
+    for (size_t i = 0; i < PATTERNS - 1; ++i) {
+        lq_pattern_index_add(index, lq_format(arena, "^jobs\\.%zu$", i));
+    }
+    lq_pattern_index_add(index, ".*");
+    return index;
+}
+
+static void assert_finds(struct lq_pattern_index *index, const char *name,
+                         size_t first, size_t second)
+{
+    const size_t *found = NULL;
+
+    assert_int_equal(lq_pattern_index_find(index, name, &found), 2);
+    assert_int_equal(found[0], first);
+    assert_int_equal(found[1], second);
+}
+
+static void offers_a_literal_before_a_dollar_only_at_an_end(void **state)
+{
+    struct lq_pattern_index *const index =
+        index_of_jobs(&((struct fixture *)*state)->arena);
+
+    assert_finds(index, "jobs.123", 123, PATTERNS - 1);
+    assert_finds(index, "jobs.12\n", 12, PATTERNS - 1);
+}
+
+static void answers_in_the_order_of_a_copy(void **state)
+{
+    struct lq_arena *const arena = &((struct fixture *)*state)->arena;
+    struct lq_pattern_index *const index = index_of_jobs(arena);
+    size_t backwards[PATTERNS];
+    size_t rotated[PATTERNS]; /* from 200 to the last, then from 0 */
+
+    for (size_t i = 0; i < PATTERNS; ++i) {
+        backwards[i] = PATTERNS - 1 - i;
+        rotated[i] = (i + 200) % PATTERNS;
+    }
+    struct lq_pattern_index *const copy =
+        lq_pattern_index_reordered(index, backwards, arena);
+    struct lq_pattern_index *const second =
+        lq_pattern_index_reordered(copy, rotated, arena);
+
+    assert_finds(copy, "jobs.300", PATTERNS - 1, 300);
+    assert_finds(second, "jobs.300", 300, PATTERNS - 1);
+    assert_finds(second, "jobs.7", PATTERNS - 1, 7);
+    assert_finds(index, "jobs.7", 7, PATTERNS - 1);
+}
+
 static void never_offers_the_pattern_that_matches_nothing(void **state)
 {
     struct lq_pattern_index *const index =
@@ -173,6 +229,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(leaves_out_no_pattern_that_matches),
         TEST(tells_patterns_apart_by_any_part),
+        TEST(offers_a_literal_before_a_dollar_only_at_an_end),
+        TEST(answers_in_the_order_of_a_copy),
         TEST(never_offers_the_pattern_that_matches_nothing),
         TEST(spells_what_only_pcre_1_takes),
     };
