@@ -13,12 +13,15 @@ struct lq_array lq_feeds_list(const struct lq_queue_graph *graph,
 
     for (size_t i = 0; i < graph->count; ++i) {
         const struct lq_queue_node *const node = &graph->nodes[i];
+
+        if (!node->exchange) {
+            continue;
+        }
         const struct lq_array keys = lq_queue_keys(graph, node);
         const struct lq_routing_key *const items =
             node->key ? &LQ_EXACT_KEY(node->key) : keys.items;
 
-        for (size_t k = 0; node->exchange && k < (node->key ? 1 : keys.count);
-             ++k) {
+        for (size_t k = 0; k < (node->key ? 1 : keys.count); ++k) {
             lq_array_add(&feeds,
                          &(struct lq_feed){node->exchange, items[k],
                                            lq_dead_letter_route,

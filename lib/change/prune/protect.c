@@ -195,16 +195,21 @@ enum lq_status lq_protect_until_deleted(const struct lq_prune_case *about,
     struct lq_policies former;
     struct lq_policies next;
     struct lq_migration_policies added;
+    bool deletes_queue = false;
 
-    *steps = early;
     for (size_t i = 0; i < rest.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&rest, i);
 
+        deletes_queue |= step->kind == LQ_STEP_DELETE_QUEUE;
         if (step->policy ||
             (step->kind == LQ_STEP_DELETE_POLICY && !step->late)) {
             lq_steps_add(&early, step, arena);
         }
     }
+    if (!deletes_queue) {
+        return LQ_OK;
+    }
+    *steps = (struct lq_steps){.items.item_size = sizeof(struct lq_step)};
     if (lq_live_take_steps(&live, &early) != LQ_OK ||
         lq_policies_init(&former, first, arena) != LQ_OK ||
         lq_policies_init(&next, &live, arena) != LQ_OK) {

@@ -141,7 +141,8 @@ enum lq_status lq_live_take_steps(struct lq_live *live,
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = bindings[i];
 
-        if (!lq_map_get(&last.bindings, lq_live_binding_id(at, arena)) &&
+        if ((last.bindings.count == 0 ||
+             !lq_map_get(&last.bindings, lq_live_binding_id(at, arena))) &&
             !loses_an_end(&last, at->source, at->destination,
                           at->to_exchange)) {
             lq_array_add(&rest.bindings, &bindings[i], arena);

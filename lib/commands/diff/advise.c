@@ -482,7 +482,15 @@ static const char *advice_on_deleted(const struct adviser *it,
 
 static bool has_step(const struct lq_map *ids, struct lq_step step)
 {
-    return ids->count > 0 && lq_map_get(ids, lq_step_id(&step, ids->arena));
+    if (ids->count == 0) {
+        return false;
+    }
+    /* the id of a binding takes about a kilobyte to make */
+    const struct lq_arena_mark mark = lq_arena_mark(ids->arena);
+    const bool is_found = lq_map_get(ids, lq_step_id(&step, ids->arena));
+
+    lq_arena_release(ids->arena, &mark);
+    return is_found;
 }
 
 /*

@@ -15,6 +15,10 @@ struct lq_plan_index lq_plan_index_of(const struct lq_topology *plan,
     for (size_t i = 0; i <= LQ_VHOST; ++i) {
         lq_map_init(&index.maps[i], arena);
     }
+    lq_arena_note(arena,
+                  lq_map_reserve(&index.maps[LQ_QUEUE], plan->queue_count));
+    lq_arena_note(arena,
+                  lq_map_reserve(&index.maps[LQ_BINDING], plan->binding_count));
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         const struct lq_exchange *const at = &plan->exchanges[i];
 

@@ -260,7 +260,8 @@ struct shadow {
     struct lq_map said;         /* set of "ADDRESS CODE": see is_news() */
     struct lq_policies defined; /* those that the plan has */
     struct lq_policies meant;   /* the same, as if every type of queue supported
-                                   those with a dead-letter exchange */
+                                   those with a dead-letter exchange; empty if
+                                   no policy has that key */
     struct lq_map defined_names;
     struct lq_plan_index index; /* of the plan; built on first use */
     /* The keys that the last policies have, a bit each: see keys_of(). */
@@ -298,7 +299,10 @@ static bool is_forgotten(const struct shadow *shadow,
 static bool can_be_forgotten(struct shadow *shadow, const char *name)
 {
     if (!shadow->index.maps[0].arena) {
-        shadow->index = lq_plan_index_of(shadow->plan, shadow->differ.arena);
+        struct lq_topology named = *shadow->plan;
+
+        named.binding_count = 0; /* a binding has no name */
+        shadow->index = lq_plan_index_of(&named, shadow->differ.arena);
     }
     for (size_t i = 0; i < LQ_VHOST; ++i) {
         const struct lq_indexed *const object =
@@ -908,6 +912,7 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
     const struct lq_live defined = lq_live_as_defined(live, plan, arena);
     const struct lq_live meant = lq_live_as_defined(live, plan, arena);
     struct lq_live_policy *const *const copies = meant.policies.items;
+    bool sets_route = false;
 
     lq_map_init(&shadow.said, arena);
     if (manages_entries(plan) || plan->policy_count > 0) {
@@ -927,9 +932,12 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
     for (size_t i = 0; i < meant.policies.count; ++i) {
         if (lq_live_argument(&copies[i]->definition, "dead-letter-exchange")) {
             copies[i]->definition.count = 0;
+            sets_route = true;
         }
     }
-    lq_arena_note(arena, lq_policies_init(&shadow.meant, &meant, arena));
+    if (sets_route) {
+        lq_arena_note(arena, lq_policies_init(&shadow.meant, &meant, arena));
+    }
     for (size_t i = 0; i < plan->exchange_count && !arena->failed; ++i) {
         check_exchange(&shadow, &plan->exchanges[i]);
     }
