@@ -4,7 +4,6 @@
  */
 #include "change/loss/loss.h"
 
-#include "broker/url.h"
 #include "core/base/text.h"
 
 const char *lq_ttl_change_effect(const struct lq_vhost_change *change,
@@ -49,11 +48,10 @@ static enum lq_status read_totals(const struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
     json_t *queues = NULL;
-    const enum lq_status status = lq_management_json(
-        session->management,
-        lq_format(arena, "queues/%s" LQ_TOTALS_QUERY,
-                  lq_url_encode(arena, session->client->vhost)),
-        LQ_JSON_IF_ANY, &queues);
+    const enum lq_status status =
+        lq_management_json(session->management,
+                           lq_totals_path(session->client->vhost, NULL, arena),
+                           LQ_JSON_IF_ANY, &queues);
 
     lq_map_init(out, arena);
     lq_totals_add(out, queues);

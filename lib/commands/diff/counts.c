@@ -2,7 +2,6 @@
 
 #include "broker/read/source.h"
 #include "broker/read/status.h"
-#include "broker/url.h"
 #include "compare/findings/compare.h"
 #include "compare/findings/verdict.h"
 #include "core/base/quantity.h"
@@ -149,9 +148,7 @@ static enum lq_status count_chosen(const struct counting *job)
         const char *paths[LQ_EARLY_REQUESTS] = {NULL};
 
         for (size_t i = 0; i < count; ++i) {
-            paths[i] = lq_format(arena, "queues/%s/%s" LQ_TOTALS_QUERY,
-                                 lq_url_encode(arena, client->vhost),
-                                 lq_url_encode(arena, names[first + i]));
+            paths[i] = lq_totals_path(client->vhost, names[first + i], arena);
         }
         lq_management_send(client->management, paths, count, EARLY_MILLIS);
         for (size_t i = 0; status == LQ_OK && i < count; ++i) {

@@ -12,6 +12,10 @@
 
 #include <inttypes.h>
 
+#define TOTALS_QUERY                                                           \
+    "?disable_stats=true&enable_queue_totals=true&columns=name,type,state,"    \
+    "messages,messages_ready,messages_unacknowledged"
+
 /* For messages that were routed just before, and for a new leader's totals. */
 #define SETTLE_MILLIS 1000
 /* For acknowledgements to reach a queue on another node. */
@@ -180,6 +184,14 @@ void lq_totals_add(struct lq_map *totals, const json_t *queues)
     }
 }
 
+const char *lq_totals_path(const char *vhost, const char *queue,
+                           struct lq_arena *arena)
+{
+    return lq_format(arena, "queues/%s%s%s" TOTALS_QUERY,
+                     lq_url_encode(arena, vhost), queue ? "/" : "",
+                     queue ? lq_url_encode(arena, queue) : "");
+}
+
 void lq_acks_await(struct lq_session *session, const char *queue)
 {
     struct lq_diags *const diags = session->diags;
@@ -189,14 +201,11 @@ void lq_acks_await(struct lq_session *session, const char *queue)
     enum lq_status status = LQ_OK;
 
     while (session->management && lq_poll_next(&poll, &status)) {
-        struct lq_arena *const arena = diags->arena;
         json_t *answer = NULL;
 
         status = lq_management_json(
             session->management,
-            lq_format(arena, "queues/%s/%s" LQ_TOTALS_QUERY,
-                      lq_url_encode(arena, session->connection.vhost),
-                      lq_url_encode(arena, queue)),
+            lq_totals_path(session->connection.vhost, queue, diags->arena),
             LQ_JSON_IF_ANY, &answer);
         poll.is_done = lq_totals_in(answer).unacked.value == 0;
     }
@@ -210,8 +219,7 @@ enum lq_status lq_totals_read(struct lq_management *management,
                               struct lq_map *out)
 {
     struct lq_arena *const arena = diags->arena;
-    const char *const path = lq_format(arena, "queues/%s" LQ_TOTALS_QUERY,
-                                       lq_url_encode(arena, vhost));
+    const char *const path = lq_totals_path(vhost, NULL, arena);
     json_t *list = NULL;
     enum lq_status status =
         lq_management_json(management, path, LQ_JSON_REQUIRED, &list);

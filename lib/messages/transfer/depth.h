@@ -87,10 +87,12 @@ enum lq_status lq_totals_read(struct lq_management *management,
                               const char *vhost, struct lq_diags *diags,
                               struct lq_map *out) LQ_CHECK;
 
-/* Asks the management API for the totals of a queue, or of a list of queues. */
-#define LQ_TOTALS_QUERY                                                        \
-    "?disable_stats=true&enable_queue_totals=true&columns=name,type,state,"    \
-    "messages,messages_ready,messages_unacknowledged"
+/*
+ * The path that asks the management API for the totals of a queue. With NULL
+ * for `queue`, it asks for a list with those of each queue of the vhost.
+ */
+const char *lq_totals_path(const char *vhost, const char *queue,
+                           struct lq_arena *arena);
 
 /* The totals in the JSON object of one queue. */
 struct lq_queue_totals lq_totals_in(const json_t *queue);
