@@ -222,11 +222,11 @@ void lq_consumer_keep(struct lq_consumer *consumer);
 void lq_consumer_reuse(struct lq_consumer *consumer);
 
 /*
- * Waits until the broker has taken everything that was sent, by a passive
- * declare of the queue that was started last: its answer has the messages that
- * are ready, perhaps without those that were just put back. For a consumer that
- * is stopped: what is delivered meanwhile is not handed out. Done, with no
- * count, when none was started.
+ * Waits until the connection's node has taken everything that was sent, by a
+ * passive declare of the queue that was started last: its answer has the
+ * messages that are ready, perhaps without those that were just put back. For a
+ * consumer that is stopped: what is delivered meanwhile is not handed out.
+ * Done, with no count, when none was started.
  */
 enum lq_status lq_consumer_sync(struct lq_consumer *consumer,
                                 struct lq_answer *answer) LQ_CHECK;
