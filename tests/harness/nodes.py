@@ -12,25 +12,22 @@ VICTIM = 3
 LOG_ENTRIES = 200  # more than a replacement writes, so that an old member can win an election
 LAG_MILLIS = 100
 # Khepri's leader does not lag, so another node takes that role first.
-LAG = """Store = {rabbitmq_metadata, node()},
+METADATA_WRITER = """Store = {rabbitmq_metadata, node()},
     Process = case catch rabbit_khepri:is_enabled() of
         true -> [Peer | _] = rabbit_nodes:list_members() -- [node()],
                 ra_leaderboard:lookup_leader(rabbitmq_metadata) == Store andalso
                     ra:transfer_leadership(Store, {rabbitmq_metadata, Peer}),
                 rabbitmq_metadata;
         _ -> mnesia_tm end,
-    register(lag, spawn(fun Lag() ->
-        erlang:suspend_process(whereis(Process)), timer:sleep(%d),
-        erlang:resume_process(whereis(Process)),
-        receive stop -> ok after 20 -> Lag() end end))."""
+    [Process]"""
 # Through these processes, other nodes send messages and acknowledgements to classic queues.
-SLOW_DELEGATES = """Delegates = [Name || Name <- registered(),
-                          re:run(atom_to_list(Name), "^delegate_[0-9]+$") /= nomatch],
-    [_ | _] = Delegates,
-    register(slow, spawn(fun Slow() ->
-        [erlang:suspend_process(whereis(Name)) || Name <- Delegates], timer:sleep(%d),
-        [erlang:resume_process(whereis(Name)) || Name <- Delegates],
-        receive stop -> ok after 1 -> Slow() end end))."""
+DELEGATES = """[Name || Name <- registered(),
+    re:run(atom_to_list(Name), "^delegate_[0-9]+$") /= nomatch]"""
+SLOW = """[_ | _] = Names = begin {names} end,
+    register({label}, spawn(fun Slow() ->
+        [erlang:suspend_process(whereis(Each)) || Each <- Names], timer:sleep({millis}),
+        [erlang:resume_process(whereis(Each)) || Each <- Names],
+        receive stop -> ok after {running_millis} -> Slow() end end))."""
 # With another cookie for its peers, neither side can connect again.
 CUT_OFF = """persistent_term:put(peers, nodes()),
     [{erlang:set_cookie(Peer, cut), erlang:disconnect_node(Peer)}
@@ -59,23 +56,24 @@ def has_khepri():
 
 
 @contextlib.contextmanager
+def slowed(node, label, names, millis, running_millis):
+    """Suspend the processes that the Erlang code `names` lists for `millis`, again and again."""
+    evaluate(node, SLOW.format(label=label, names=names, millis=millis,
+                               running_millis=running_millis))
+    try:
+        yield
+    finally:
+        evaluate(node, f"{label} ! stop.")
+
+
 def lagging(millis=LAG_MILLIS):
     """Let the last node apply changes of metadata up to so much later, as a busy one does."""
-    evaluate(VICTIM, LAG % millis)
-    try:
-        yield
-    finally:
-        evaluate(VICTIM, "lag ! stop.")
+    return slowed(VICTIM, "lag", METADATA_WRITER, millis, 20)
 
 
-@contextlib.contextmanager
 def late_acknowledgements(node):
     """Let a node's classic queues get acknowledgements from other nodes late."""
-    evaluate(node, SLOW_DELEGATES % LAG_MILLIS)
-    try:
-        yield
-    finally:
-        evaluate(node, "slow ! stop.")
+    return slowed(node, "slow", DELEGATES, LAG_MILLIS, 1)
 
 
 def await_whole():
