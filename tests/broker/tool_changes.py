@@ -171,7 +171,14 @@ def steps_stop_while_a_removed_entry_has_retries(test, tool):
     team = remove_with_retries(test, tool, "quorum")
     team.run(team.adopt)
     team.run(team.release)
-    assert team.run(team.sync, succeeds=False).endswith("false\n")
+    output = team.run(team.sync, succeeds=False)
+    if not output.endswith("false\n"):  # the comparison had a count from before the retries
+        assert re.search("lilyq: (drift|not in sync): ", output), output
+        totals = f"queues/{test.vhost.name}?disable_stats=true&enable_queue_totals=true"
+        broker.wait_until(lambda: any(row.get("messages") for row in broker.api("GET", totals)),
+                          "the API shows the retries")
+        output = team.run(team.sync, succeeds=False)
+    assert output.endswith("false\n"), output
     assert is_routed(test, "shop", "audit"), "the retries cannot return"
     assert_receives(test, "audit", [0])
     assert_receives(test, f"audit.retry.v2.{LONG}ms", range(3))
