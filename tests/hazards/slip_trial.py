@@ -1,6 +1,5 @@
 """Imports definitions into the broker, sends messages, and observes what becomes of them."""
 
-import contextlib
 import itertools
 import re
 import threading
@@ -171,16 +170,19 @@ def _clear(vhost, definitions):
 
 
 def run(vhost, clock, definitions, messages):
-    """Return the Trial of some definitions in an empty virtual host, and leave that empty."""
-    with contextlib.ExitStack() as cleanup:
-        cleanup.callback(_clear, vhost, definitions)
-        try:
-            broker.api("POST", f"definitions/{vhost.name}", definitions)
-        except broker.ApiError as error:
-            if ": 400 " not in str(error):
-                raise
-            return Trial(REFUSED, [])
-        channel = cleanup.enter_context(vhost.channel.connection.channel())
+    """Return the Trial of some definitions in an empty virtual host, and leave that empty.
+
+    If the outcome is REFUSED, the virtual host must not be used again: the broker declares queues
+    in parallel, and may still be declaring some of them when it reports the first error.
+    """
+    try:
+        broker.api("POST", f"definitions/{vhost.name}", definitions)
+    except broker.ApiError as error:
+        if ": 400 " not in str(error):
+            raise
+        return Trial(REFUSED, [])
+    with vhost.channel.connection.channel() as channel:
         channel.confirm_delivery()
         traces = _send(channel, clock, definitions, messages)
+    _clear(vhost, definitions)
     return Trial(worst(traces), [each for each in traces if each.outcome != HARMLESS])

@@ -39,9 +39,18 @@ def observing(topologies):
     """Give an iterator of (the broker's trials, lilyq's report) for each topology."""
     with contextlib.ExitStack() as stack:
         clock = slip_trial.Clock(stack.enter_context(broker.Vhost("clock")))
+        vhosts = stack.enter_context(contextlib.ExitStack())  # deleted after the threads have ended
         idle = queue.SimpleQueue()
-        for _ in range(JOBS):
-            idle.put(stack.enter_context(broker.Vhost("slips")))
+
+        def try_out(definitions, messages):
+            try:
+                vhost = idle.get_nowait()
+            except queue.Empty:
+                vhost = vhosts.enter_context(broker.Vhost("slips"))
+            trial = slip_trial.run(vhost, clock, definitions, messages)
+            if trial.outcome != slip_trial.REFUSED:
+                idle.put(vhost)
+            return trial
 
         def observe(topology):
             with tempfile.TemporaryDirectory() as directory:
@@ -50,12 +59,8 @@ def observing(topologies):
                 definitions = slip_files.to_import(topology, directory)
                 tie_breaks = slip_trial.tie_breaks(definitions)
                 report.faults += slip_files.tie_faults(topology, directory, tie_breaks)
-            vhost = idle.get()
-            try:
-                return [slip_trial.run(vhost, clock, {**definitions, "policies": policies},
-                                       topology.messages) for policies in tie_breaks], report
-            finally:
-                idle.put(vhost)
+            return [try_out({**definitions, "policies": policies}, topology.messages)
+                    for policies in tie_breaks], report
 
         pool = ThreadPoolExecutor(JOBS)
         stack.callback(pool.shutdown, cancel_futures=True)
