@@ -48,6 +48,10 @@ TABLE = [
      ["remove", "leave the exchange"], ["shop"]),
     (["queue behind our exchange"], ["both, exchange bound"],
      ["add a subscriber", "remove", "leave the exchange"], OWNERS),
+    (["owned entry, same key", "wildcard"], ["entries, bound by a section"],
+     ["join the exchange", "leave the exchange", "rename"], OWNERS),
+    (["only an exchange", "only an auto-delete exchange"], ["entries, bound by a section"],
+     ["remove", "new argument"], ["shop"]),
 ]
 
 

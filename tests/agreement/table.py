@@ -1,8 +1,8 @@
 """The kinds of file, and an edit for each key that can change a broker.
 
 Files are a dictionary of sections: "broker", "policy" for the definition of a policy in a
-definitions file, and the entries by their names. A change has the same shape, with None for a
-key or a section that it removes.
+definitions file, the entries by their names, and "exchange:NAME" and "bindings:NAME". A change has
+the same shape, with None for a key or a section that it removes.
 """
 
 import json
@@ -58,6 +58,16 @@ ITS_OWN = {"exchange_name": "theirs", "dead_letter_exchange": "theirs.dead",
            "dead_letter_routing_key": "dead"}
 MANAGED_EXTERNAL = {"broker": {"manage_external": "yes"},
                     "mail": {**ITS_OWN, "topology_ownership": "external"}}
+SUBSCRIBED = {"exchange:events": {"type": "topic"},
+              "bindings:mail": {"exchange_name": "events", "routing_keys": "paid, sent"}}
+
+
+def of_section(section, key, value):
+    """Return an edit of SUBSCRIBED."""
+    kind = section.partition(":")[0]
+    return Edit(f"[{section}] {key} = {value}", f"{kind}:{key}", {section: {key: value}},
+                SUBSCRIBED)
+
 
 EDITS = [
     Edit("add an entry", None, {"audit": {}}),
@@ -103,6 +113,15 @@ EDITS = [
     of_broker("manage_external", "no", given=MANAGED_EXTERNAL, is_declared=False),
     Edit("a new bound for an external entry that lilyq deploys", None,
          {"mail": {"retention.main_max_messages": 3000}}, given=MANAGED_EXTERNAL),
+    Edit("the first sections, with an exchange", None, SUBSCRIBED),
+    Edit("the first section, for an exchange that no file declares", None,
+         {"bindings:mail": {"exchange_name": "amq.topic", "routing_keys": "mail.#"}}),
+    of_section("bindings:mail", "routing_keys", "paid, sent, #.refund"),
+    of_section("bindings:mail", "routing_keys", "paid, order.*"),
+    of_section("bindings:mail", "exchange_name", "amq.topic"),
+    of_section("bindings:mail", "exchange_name", "shop"),
+    of_section("exchange:events", "type", "direct"),
+    of_section("exchange:events", "type", "fanout"),
 ]
 
 
@@ -197,7 +216,7 @@ def write(files, form, directory):
     lines = [f"{key} = {value}\n" for key, value in sections.pop("broker").items()]
     usual = {"retry_attempts": 1, "queue_type": "quorum" if "quorum" in form else "classic"}
     for name, keys in sections.items():
-        header, *pairs = entry(name, **usual).splitlines()
+        header, *pairs = [f"[{name}]"] if ":" in name else entry(name, **usual).splitlines()
         keys = {**dict(pair.split(" = ") for pair in pairs), **keys}
         lines += [f"{header}\n", *(f"{key} = {value}\n" for key, value in keys.items())]
     texts = {"shop.ini": "[broker]\n" + "".join(lines)}

@@ -84,11 +84,13 @@ class Form:
     has_entries: bool  # otherwise the definitions file has the queues
     binds: str = None  # what the files bind to `events`, if they do not declare that exchange
     by_hand: bool = False  # the files lack that binding
+    in_section: bool = False  # [bindings:NAME] has that binding, and no definitions file
 
 
 FORMS = {
     "entries": Form(True),
     "entries, bound by hand": Form(True, "queue", by_hand=True),
+    "entries, bound by a section": Form(True, "queue", in_section=True),
     "definitions": Form(False),
     "definitions that only bind": Form(False, "queue"),
     "both, queue bound": Form(True, "queue"),
@@ -185,7 +187,11 @@ def write(files, form, directory):
     if form.has_entries:
         text, routes = as_entries(files, form)
         texts = {"shop.ini": text}
-        if form.binds and not form.by_hand:
+        if form.in_section:
+            texts["shop.ini"] += "".join(
+                f"[bindings:{each['destination']}]\nexchange_name = {each['source']}\n"
+                f"routing_keys = {each['routing_key']}\n" for each in routes["bindings"])
+        elif form.binds and not form.by_hand:
             texts["routes.json"] = json.dumps(routes)
     else:
         texts = {"shop.json": json.dumps(as_definitions(files, form))}
