@@ -129,6 +129,44 @@ def printed_permissions_suffice_for_a_release(service):
     finish(service)
 
 
+def subscribe(service, pattern):
+    """Write lilyq.ini, and return the target of a publisher whose events match the pattern."""
+    service.ini.write_text(
+        "[broker]\nowner = shop\nmanage_external = yes\n[exchange:events]\ntype = topic\n"
+        f"[bindings:{lily.CREATED}]\nexchange_name = events\nrouting_keys = {pattern}\n")
+    return external(exchange_name="events", routing_key=pattern.replace("*", "placed"))
+
+
+def subscriber_of_a_topic_exchange_takes_a_release(service):
+    service.write(external())
+    events = subscribe(service, "order.*")
+    service.lilyq("sync", "--yes")
+    service.start_consumers(REPLICAS)
+    former = service.start_publisher(events)
+    former.start_traffic()
+    retried = former.publish(failures=2)
+    check_service(service)
+    assert [each["retries"] for each in service.attempts(retried)] == [0, 1, 2], service.attempts()
+
+    service.write(external(main_max_messages=20000))
+    events = subscribe(service, "shop.order.*")
+    service.lilyq("migrate", "--live", "--yes")
+    service.start_publisher(events).start_traffic()
+    check_service(service)  # both patterns are bound until the sync
+    consumers = lily.running(service.consumers)
+    service.start_consumers(REPLICAS)
+    service.stop([former, *consumers])
+    service.lilyq("sync", "--yes")
+    check_service(service)
+    finish(service)
+
+    bound = {(source, key) for source, key, queue in service.vhost.topology().bindings
+             if queue == lily.CREATED and not source.startswith("lilyq.migrate.")}
+    assert bound == {("orders", lily.CREATED), ("events", "shop.order.*")}, bound
+    done = sorted(each["n"] for each in service.attempts() if each["outcome"] == "done")
+    assert done == sorted(number for each in service.publishers for number in each.confirmed), done
+
+
 def follow_example(service, example):
     """Run the commands of an example in the guide, and do what its comments say."""
     for line in example.splitlines():
@@ -202,6 +240,7 @@ CASES = [
     (managed_entries_become_external,),
     *((releases_need_no_stop, history) for history in HISTORIES),
     (printed_permissions_suffice_for_a_release,),
+    (subscriber_of_a_topic_exchange_takes_a_release,),
     (consumers_that_declare_are_stopped,),
     (consumers_are_stopped_for_a_rename, "managed"),
     (consumers_are_stopped_for_a_rename, "external"),
