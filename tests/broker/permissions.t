@@ -34,11 +34,17 @@ fresh_vhost() {
 }
 
 declare -A patterns=() # by "ROLE ACCESS"
-while read -r role access; do
-    IFS= read -r "patterns[$role $access]"
-done < <(jq -r '.permissions[] | .role as $role |
-    ("configure", "write", "read") as $access |
-    "\($role) \($access)", .[$access]' permissions.json)
+
+# Takes the patterns from the documents on standard input.
+read_patterns() {
+    local role access
+    while read -r role access; do
+        IFS= read -r "patterns[$role $access]"
+    done < <(jq -r '.permissions[] | .role as $role |
+        ("configure", "write", "read") as $access |
+        "\($role) \($access)", .[$access]')
+}
+read_patterns <permissions.json
 
 # lets NAME ROLE ACCESS: whether the pattern matches the name.
 lets() {
@@ -274,6 +280,66 @@ apply_as_user
 isnt "$status" 0 'a publisher does not declare'
 grant publisher write 'or?ders'
 refuses 'a publisher needs write on the main exchange' publish 'or?ders' x x
+
+# --- further bindings ---------------------------------------------------------
+
+# subscriber KEYS: an entry that subscribes to its own exchange and to another team's
+subscriber() {
+    queue mail 'retry_attempts = 1'
+    printf '%s\n' '[exchange:events]' 'type = topic' \
+        '[bindings:mail]' 'exchange_name = events' 'routing_keys = order.*' \
+        '[bindings:mail]' 'exchange_name = billing' "routing_keys = $1"
+}
+as_user() {
+    LILYQ_PASSWORD=$user_password run "$lilyq" "$@" \
+        --url "amqp://$user@127.0.0.1:$BROKER_PORT/$vhost"
+    printf '%s\n' "$out" "$err" >>"$seen"
+}
+# leaves_alone ROLE EXCHANGE: the role may neither write to the exchange nor configure it.
+leaves_alone() {
+    refuses "a $1 does not publish to $2" publish "$2" paid x
+    not_ok 'nor may it configure that exchange' lets "$2" "$1" configure
+}
+
+subscriber 'paid, refunded' >sections.ini
+subscriber paid | sed 's/^retention.main_max_messages = /&9/' >edited.ini
+read_patterns < <("$lilyq" permissions sections.ini
+    "$lilyq" permissions --role migrator edited.ini)
+new_vhost
+api PUT "exchanges/$vhost/billing" '{"type":"direct","durable":true}'
+
+grant deployer read billing
+as_user apply sections.ini
+isnt "$status" 0 "a deployer needs read on another team's exchange"
+has "$err" "'billing'" 'and is told so'
+grant deployer
+as_user apply sections.ini
+exits 0 'a deployer declares the sections'
+leaves_alone deployer billing
+
+grant publisher
+run publish events order.placed event
+exits 0 'a publisher publishes to the exchange of a section'
+leaves_alone publisher billing
+
+grant migrator
+api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"management\"}"
+as_user sync --yes --against sections.ini edited.ini \
+    --management-url "http://127.0.0.1:$BROKER_API_PORT"
+exits 0 'a migrator deploys a new bound and a removed key'
+has "$err" "replace queue 'mail'" 'by replacing the queue'
+is "$(api GET "queues/$vhost/mail/bindings" | jq -r 'map("\(.source):\(.routing_key)" |
+    select(test("^(:|lilyq)") | not)) | sort | join(" ")')" \
+    'billing:paid events:order.* orders:mail' 'which keeps its other bindings'
+leaves_alone migrator billing
+api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"\"}"
+
+grant consumer
+run consume mail
+is "$out" event 'a consumer gets the event'
+queue mail 'retry_attempts = 1' >entry.ini
+is "$("$lilyq" permissions --role consumer sections.ini)" \
+    "$("$lilyq" permissions --role consumer entry.ini)" 'with no more than its entry needs'
 
 # --- how they get there ---------------------------------------------------------
 

@@ -272,6 +272,25 @@ def control_cannot_update_or_delete_an_unreleased_queue_resource(test):
     assert "/jobs: 404" in team.delete_resources("Queue", "jobs", succeeds=False)
 
 
+def further_bindings_are_deployed(test, tool):
+    test.vhost.channel.exchange_declare("billing", durable=True)
+    team = Team(test, "sales", tool, "quorum", {"jobs": {}})
+    team.file.write_text(
+        team.file.read_text() + "[exchange:events]\ntype = topic\n"
+        "[bindings:jobs]\nexchange_name = events\nrouting_keys = order.*, #.refund\n"
+        "[bindings:jobs]\nexchange_name = billing\nrouting_keys = paid\n")
+    team.run("lilyq diff --policies", succeeds=False)
+    team.run(DEPLOY[tool])
+    team.run("lilyq diff --policies")
+    routes = ("shop", "jobs"), ("events", "order.new"), ("events", "eu.refund"), ("billing", "paid")
+    for number, route in enumerate(routes):
+        test.fill([number], *route)
+    assert_receives(test, "jobs", range(len(routes)))
+    state = team.file.with_name("state.json").read_text()
+    assert f"exchanges/{test.vhost.name}/events" in state, state
+    assert f"exchanges/{test.vhost.name}/billing" not in state, "the tool could delete it"
+
+
 def names_repair_overwritten_policies(test):
     def protected():
         return {name for name in ("jobs", "mail")
@@ -302,4 +321,5 @@ if __name__ == "__main__":
         *((new_queues_stay_protected_when_the_operator_declares_again, count) for count in (1, 7)),
         *((control_loses_retries_and_neighbour_without_the_steps, tool) for tool in TOOLS),
         (control_cannot_update_or_delete_an_unreleased_queue_resource,),
+        *((further_bindings_are_deployed, tool) for tool in TOOLS),
         (names_repair_overwritten_policies,)]))
