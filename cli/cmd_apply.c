@@ -9,6 +9,7 @@
 #include "remedy.h"
 #include "watch.h"
 
+#include "core/base/ascii.h"
 #include "core/base/buffer.h"
 #include "core/base/text.h"
 
@@ -180,9 +181,18 @@ static void report_success(const struct invocation *invocation,
     const size_t unverified =
         report->management ? 0 : report->bindings.unverified;
     const char *const names = info_text(invocation, LILYQ_INFO_NEW_QUEUES);
+    const char *const added = info_text(invocation, LILYQ_INFO_ADDED_OBJECTS);
 
     if (names) {
         report_note(invocation, "new: %s", names);
+    }
+    if (added) {
+        /* a complete list ends in the quote of its last name */
+        const bool is_cut = !lq_ascii_has_suffix(added, "'");
+
+        report_note(invocation, "added: %s%s", added,
+                    is_cut && !invocation->reporter.verbose ? "; '-v' names all"
+                                                            : "");
     }
     if (all_fresh(invocation, report) > 0) {
         report_note(invocation, "%s on %s", achieved(invocation, report, mode),

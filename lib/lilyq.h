@@ -219,7 +219,12 @@ enum lilyq_option {
      * the warnings that this text has are no problems too */
     LILYQ_OPTION_REVIEW_SHOWN,
     /* text, for lilyq_plan(): lines with the paths of files that are not
-     * deployed, but whose objects lilyq_prune() and lilyq_sync() must keep */
+     * deployed, but whose objects lilyq_prune() and lilyq_sync() must keep. A
+     * path that ends in '/' stands for the files of that directory that only
+     * add to the loaded entries: definitions that bind a queue or an entry's
+     * exchange without declaring it, and INI with [exchange:NAME] or
+     * [bindings:NAME] and no entry. Such a file counts only if the broker has
+     * one of its routes */
     LILYQ_OPTION_SKIPPED_FILES,
     /* 0 or 1: the checks of lilyq_sync(), lilyq_migrate(), lilyq_prune() and
      * lilyq_apply() may read queues that an application may consume, also in a
@@ -412,6 +417,11 @@ enum lilyq_info {
      * queue or exchange keeps its former settings; 0 if nothing was undone.
      */
     LILYQ_INFO_ROLLED_BACK,
+    /*
+     * Text, after an apply that has succeeded: a few of the objects that it has
+     * created for entries and other queues that existed, printable.
+     */
+    LILYQ_INFO_ADDED_OBJECTS,
 };
 
 /* A command of the program that ends drift. The run owns it. */
@@ -975,8 +985,9 @@ lilyq_apply(struct lilyq *run, const struct lilyq_connection *connection,
 enum lilyq_report_format {
     LILYQ_REPORT_TEXT, /* for people: only counts what was not done */
     LILYQ_REPORT_JSON, /* the lilyq-apply document */
-    LILYQ_REPORT_WHOLE /* the text, but it names that too, and says how queues
-                          that a dry run found missing are to be declared */
+    LILYQ_REPORT_WHOLE /* the text, but it names that too, and after a success
+                          what was created; it says how queues that a dry run
+                          found missing are to be declared */
 };
 
 /*

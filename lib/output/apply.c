@@ -91,7 +91,7 @@ static const char *count_word(enum lq_result result)
 struct apply_printer {
     struct lq_writer writer;
     const struct lq_apply_report *report;
-    bool whole;        /* name what was not done, and describe new queues */
+    bool whole;        /* as for lq_apply_text_render() */
     const char *vhost; /* that lines name; or NULL */
 };
 
@@ -138,6 +138,8 @@ static bool is_listed(const struct apply_printer *printer,
     return (result == LQ_CONFLICT && !printer->report->conflicts_shown) ||
            result == LQ_FAILED || result == LQ_UNCERTAIN ||
            result == LQ_PENDING ||
+           (result == LQ_CREATED && printer->whole &&
+            printer->report->ending == LILYQ_APPLIED) ||
            (result == LQ_NOT_DONE && printer->whole &&
             printer->report->ending == LILYQ_ENDED_PARTLY);
 }
@@ -277,6 +279,69 @@ const char *lq_apply_new_queues(const struct lq_topology *topology,
         }
     }
     return names.count > 0 ? lq_few_text(&names, arena) : NULL;
+}
+
+/* Names what an apply has created in one vhost for the groups that existed. */
+static void name_additions(const struct lq_topology *plan,
+                           const struct lq_apply_report *report,
+                           struct lq_arena *arena, struct lq_few *names)
+{
+    struct lq_map existed = {.arena = arena}; /* set of these groups */
+    struct lq_map sources = {.arena = arena}; /* set, of their bindings */
+
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        if (plan->queues[i].role == LQ_ROLE_MAIN &&
+            report->queues[i].result != LQ_CREATED) {
+            lq_map_keep(&existed, plan->queues[i].group, plan);
+        }
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        if (report->bindings[i].result != LQ_EXISTING &&
+            lq_map_get(&existed, plan->bindings[i].group)) {
+            lq_map_keep(&sources, plan->bindings[i].source, plan);
+        }
+    }
+    for (size_t i = 0; i < plan->exchange_count; ++i) {
+        const char *const name = plan->exchanges[i].name;
+
+        if (report->exchanges[i].result == LQ_CREATED &&
+            lq_map_get(&sources, name)) {
+            lq_few_add(names, lq_format(arena, "exchange '%s'", name));
+        }
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        if (report->queues[i].result == LQ_CREATED &&
+            lq_map_get(&existed, queue->group)) {
+            lq_few_add(names, lq_format(arena, "queue '%s'", queue->name));
+        }
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
+
+        if (report->bindings[i].result == LQ_CREATED && !at->to_exchange &&
+            lq_map_get(&existed, at->group)) {
+            lq_few_add(names,
+                       lq_format(arena,
+                                 "binding from exchange '%s' to queue "
+                                 "'%s' with key '%s'",
+                                 at->source, at->destination, at->routing_key));
+        }
+    }
+}
+
+const char *lq_apply_additions(const struct lq_topology *topology,
+                               const struct lq_apply_report *report,
+                               struct lq_arena *arena)
+{
+    struct lq_few names = {.count = 0};
+
+    for (size_t k = 0; k < lq_apply_part_count(report);
+         ++k, topology = topology->next) {
+        name_additions(topology, lq_apply_part(report, k), arena, &names);
+    }
+    return names.count > 0 ? lq_shown(arena, lq_few_text(&names, arena)) : NULL;
 }
 
 struct apply_document {

@@ -10,9 +10,10 @@
 
 /*
  * A table of counts for each kind of resource, then each resource that is not
- * as planned. If `whole`, those that were not reached too, and how the queues
- * that a dry run found missing are to be declared. LQ_OK or LQ_IO (the sink
- * refused).
+ * as planned. If `whole`, also those that were not reached, or after a
+ * success those that were created, and how
+ * the queues that a dry run found missing are to be declared. LQ_OK or LQ_IO
+ * (the sink refused).
  */
 enum lq_status lq_apply_text_render(const struct lq_topology *topology,
                                     const struct lq_apply_report *report,
@@ -32,5 +33,10 @@ enum lq_status lq_apply_json_render(const struct lq_topology *topology,
 const char *lq_apply_new_queues(const struct lq_topology *topology,
                                 const struct lq_apply_report *report,
                                 struct lq_arena *arena);
+
+/* The text of LILYQ_INFO_ADDED_OBJECTS, or NULL. */
+const char *lq_apply_additions(const struct lq_topology *topology,
+                               const struct lq_apply_report *report,
+                               struct lq_arena *arena);
 
 #endif

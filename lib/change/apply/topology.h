@@ -32,6 +32,7 @@ struct lq_apply_report {
     const struct lq_survey *survey; /* of the run; not of a part */
     bool changes_list;              /* of the owner; the same */
     const char *new_queues;         /* LILYQ_INFO_NEW_QUEUES; the same */
+    const char *added_objects;      /* LILYQ_INFO_ADDED_OBJECTS; the same */
     /* What is live, if its conflicts leave a command to advise; else NULL. */
     const struct lq_live *in_conflict;
     bool conflicts_shown; /* the user has seen an error for each */

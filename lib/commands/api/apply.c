@@ -113,6 +113,8 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
         lq_advise_remains(&request, &run->report, &run->diags, &run->commands);
         run->report.new_queues = lq_apply_new_queues(lq_session_plan(run),
                                                      &run->report, &run->arena);
+        run->report.added_objects =
+            lq_apply_additions(lq_session_plan(run), &run->report, &run->arena);
     }
     lq_session_write_commands(run);
     return lq_session_end(run, status);

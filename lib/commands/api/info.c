@@ -71,6 +71,18 @@ static size_t set_record_count(const struct lilyq *run)
            count_records(run, LQ_PENDING);
 }
 
+static size_t record_conflict_count(const struct lilyq *run)
+{
+    return count_records(run, LQ_CONFLICT) + count_records(run, LQ_FAILED);
+}
+
+/* The owner of the plan, or else of the loaded files; or NULL. */
+static const char *owner_name(const struct lilyq *run)
+{
+    return lq_session_owner(run) ? lq_session_owner(run)
+                                 : lq_config_owner(&run->config);
+}
+
 /* Of the last replay, or else of the last rollback. */
 static struct info_value no_consumer_count(const struct lilyq *run)
 {
@@ -110,12 +122,13 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_SET_RECORD_COUNT:
         return number(true, set_record_count(run));
     case LILYQ_INFO_RECORD_CONFLICT_COUNT:
-        return number(true, count_records(run, LQ_CONFLICT) +
-                                count_records(run, LQ_FAILED));
+        return number(true, record_conflict_count(run));
     case LILYQ_INFO_CHANGES_LIST:
         return number(run->report.survey, run->report.changes_list);
     case LILYQ_INFO_NEW_QUEUES:
         return text(run->report.new_queues);
+    case LILYQ_INFO_ADDED_OBJECTS:
+        return text(run->report.added_objects);
     case LILYQ_INFO_NEIGHBOUR_COUNT:
         return number(run->compared, run->drift.neighbours.findings.count);
     case LILYQ_INFO_COMMANDS:
@@ -137,8 +150,7 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_PASSES_IF_IDLE:
         return number(run->steps.command, run->steps.passes_if_idle);
     case LILYQ_INFO_OWNER:
-        return text(lq_session_owner(run) ? lq_session_owner(run)
-                                          : lq_config_owner(&run->config));
+        return text(owner_name(run));
     case LILYQ_INFO_OWNER_FILES:
         return text(lq_buffer_text(&run->config.owner_files));
     case LILYQ_INFO_KEPT_COUNT:

@@ -57,13 +57,14 @@ static void a_table_shows_that_everything_is_done(void **state)
     struct fixture *const fixture = *state;
     struct run run;
 
-    run_init(fixture, &run, LILYQ_APPLIED, LQ_CREATED);
-    run.exchanges[0].result = LQ_EXISTING;
+    run_init(fixture, &run, LILYQ_APPLIED, LQ_EXISTING);
+    run.exchanges[0].result = LQ_CREATED;
     assert_int_equal(render_text(fixture, &run), LQ_OK);
     assert_string_equal(fixture->sheet.text, "           created  existing\n"
-                                             "exchanges        2         1\n"
-                                             "queues           5         0\n"
-                                             "bindings         5         0\n");
+                                             "exchanges        1         2\n"
+                                             "queues           0         5\n"
+                                             "bindings         0         5\n"
+                                             "created: exchange 'orders'\n");
 }
 
 static void columns_appear_where_there_is_something_to_count(void **state)
