@@ -69,8 +69,9 @@ static void print_value(struct invocation *invocation, const struct lq_key *key)
         key == &lq_keys[LQ_BROKER_KEY_owner]
             ? option_text(invocation, &option_printed_owner)
             : NULL;
-    const bool is_set =
-        owner || key->required || key == lq_key_of(LQ_RETRY_ATTEMPTS);
+    const bool is_set = owner ||
+                        (key->required && key->section == LQ_SECTION_QUEUE) ||
+                        key == lq_key_of(LQ_RETRY_ATTEMPTS);
     const char *const usual = key->example ? key->example : key->default_text;
 
     output_format(&invocation->output, "%s%s = %s\n", is_set ? "" : ";",
@@ -78,12 +79,24 @@ static void print_value(struct invocation *invocation, const struct lq_key *key)
 }
 
 /* Keys that belong together are printed together, in the schema's order. */
-enum group { GROUP_QUEUE, GROUP_DEFAULTS, GROUP_RUNTIME, GROUP_BROKER };
+enum group {
+    GROUP_QUEUE,
+    GROUP_DEFAULTS,
+    GROUP_RUNTIME,
+    /* These can stand beside Lily's file too. */
+    GROUP_EXCHANGE,
+    GROUP_BINDINGS,
+    GROUP_BROKER
+};
 
 static enum group group_of(const struct lq_key *key)
 {
     if (key->section == LQ_SECTION_BROKER) {
         return GROUP_BROKER;
+    }
+    if (key->section != LQ_SECTION_QUEUE) {
+        return key->section == LQ_SECTION_EXCHANGE ? GROUP_EXCHANGE
+                                                   : GROUP_BINDINGS;
     }
     if (key->runtime_only) {
         return GROUP_RUNTIME;
@@ -134,6 +147,15 @@ static const struct {
      "The keys up to the next section are settings for consumers. They are "
      "checked, but change nothing in the topology.",
      ""},
+    {GROUP_EXCHANGE,
+     "A further exchange that is yours, such as a topic exchange. Do not "
+     "declare another team's exchange.",
+     ";[exchange:events]\n"},
+    {GROUP_BINDINGS,
+     "Further bindings of an entry's main queue; add one such section for each "
+     "exchange. The entry's name follows 'bindings:'. Retries still return "
+     "through the entry's own exchange and key.",
+     ";[bindings:orders.created]\n"},
     {GROUP_BROKER,
      "The broker that lilyq connects to, unless its options or the "
      "environment name another. A value may be ${env:NAME} or ${file:/path}, "
@@ -190,7 +212,7 @@ static enum exit_code run_command(struct invocation *invocation)
                          "after a ';' shows its default, or an example if "
                          "it has none.");
     for (size_t i = 0; i < LQ_COUNT_OF(parts); ++i) {
-        if (lily_file && parts[i].group != GROUP_BROKER) {
+        if (lily_file && parts[i].group < GROUP_EXCHANGE) {
             continue;
         }
         output_text(output, "\n");
@@ -212,7 +234,7 @@ const struct command cmd_init = {
     .summary = "print a file to start from",
     .about = "Prints a short configuration with one queue entry. With --full, "
              "the file lists and explains every key. Beside the entries of a "
-             "lily.toml, it has only [broker].",
+             "lily.toml, it has no entry.",
     .examples = "  lilyq init --owner shop > lilyq.ini\n"
                 "  lilyq plan -o tree --fail-on warning\n"
                 "  lilyq apply\n"

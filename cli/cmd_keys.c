@@ -139,6 +139,11 @@ static enum exit_code run_command(struct invocation *invocation)
     output_text(output, "\n[queue:NAME], and [defaults] for all queues of a "
                         "file\n");
     print_section(invocation, LQ_SECTION_QUEUE);
+    output_text(output, "\n[exchange:NAME], for a further exchange of yours\n");
+    print_section(invocation, LQ_SECTION_EXCHANGE);
+    output_text(output, "\n[bindings:NAME], for further bindings of the entry "
+                        "NAME\n");
+    print_section(invocation, LQ_SECTION_BINDINGS);
     output_text(
         output,
         "\nIn INI, millis may be written as 250ms, 90s, 15m, 12h, 7d or "
@@ -152,12 +157,13 @@ const struct command cmd_keys = {
     .name = "keys",
     .synopsis = "",
     .summary = "list the keys of the configuration",
-    .about = "Prints every key with what it accepts, its default and its "
-             "meaning. Key names are the same in INI and JSON; a dot stands "
-             "for a nested object.\n"
-             "\n"
-             "As a JSON Schema, the keys tell an editor how to complete and "
-             "check entries in JSON or TOML.",
+    .about =
+        "Prints every key with what it accepts, its default and its "
+        "meaning. The keys of an entry are the same in INI and JSON; a dot "
+        "stands for a nested object.\n"
+        "\n"
+        "As a JSON Schema, the keys tell an editor how to complete and "
+        "check entries in JSON or TOML.",
     .examples = "  lilyq keys -o schema > lilyq.schema.json\n",
     .common = {"output"},
     .options = {options},

@@ -76,7 +76,7 @@ const struct command cmd_permissions = {
         "operate what 'lilyq plan' prints. It needs no broker.\n"
         "\n"
         "  deployer   declares the topology, as 'lilyq apply' does\n"
-        "  publisher  publishes to the main exchanges\n"
+        "  publisher  publishes to the main exchanges and each [exchange:]\n"
         "  consumer   declares the topology, consumes, republishes what "
         "failed\n"
         "  operator   reads dead letters, and replays, discards and "

@@ -118,7 +118,7 @@ static void add_objects(struct diff_cases *builder, size_t next)
         }
         ++item->count;
     }
-    if (!item) {
+    if (!item && !builder->about->plan->only_sections) {
         builder->cases[builder->count++].name = "definitions";
     }
 }

@@ -299,6 +299,9 @@ enum lq_status lq_whole_plan_json_render(const struct lq_topology *topology,
         lq_json_bool(&json, "definitions", true);
         lq_json_text(&json, "vhost", topology->listed ? NULL : topology->vhost);
     }
+    if (topology->only_sections) {
+        lq_json_bool(&json, "only_sections", true);
+    }
     write_records(&json, records);
     lq_json_lines_begin(&json, "warnings");
     for (size_t i = 0; i < diags->items.count; ++i) {

@@ -31,16 +31,17 @@ run "$lilyq" lint --fail-on warning short.ini
 exits 0 'and passes lint without a warning'
 
 # Keys and their help, as `lilyq keys` lists them.
-while read -r key; do
-    is "$(grep -cE "^;?$key = " lilyq.ini)" 1 "$key is there once"
-done < <("$lilyq" keys | awk '/^  [a-z]/ && $1 != "name" { print $1 }')
+while read -r count key; do
+    is "$(grep -cE "^;?$key = " lilyq.ini)" "$count" "$key is there once for each section"
+done < <("$lilyq" keys | awk '/^  [a-z]/ && $1 != "name" { print $1 }' | sort | uniq -c)
 is "$(grep -c '^\[queue:orders.created\]$' lilyq.ini)" 1 \
     'the name is in the header'
 
 # Every key after a ';' has its default or an example, so it can be enabled.
-sed 's/^;\([a-z]\)/\1/' lilyq.ini >all.ini
+sed 's/^;\([[a-z]\)/\1/' lilyq.ini >all.ini
 run "$lilyq" plan -o tree all.ini
 exits 0 'plans with every key switched on'
+has "$out" $'exchange events (topic)\n  -> queue orders.created: order.*' 'the further bindings too'
 is "$(grep -v "has no effect without 'policies = yes'" "$err_file")" '' \
     'with no warning but that the policies are off'
 sed '/^\[/!s/^\([a-z].*\)/;\1/' lilyq.ini >none.ini
@@ -51,7 +52,7 @@ is "$(grep -c "is required" "$err_file")" 3 'because some are required'
 # Writing a default explicitly changes nothing.
 while read -r key; do
     row=$("$lilyq" keys | grep -E "^  $key ")
-    [[ $row =~ \ {2}none\ {2} ]] && continue
+    [[ $row =~ \ {2}(none|required)\ {2} ]] && continue
     sed "s/^;\($key = \)/\1/" lilyq.ini >one.ini
     run "$lilyq" plan one.ini </dev/null
     cp "$out_file" one.json

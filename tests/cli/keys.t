@@ -9,7 +9,9 @@ exits 0 'prints the keys'
 is "$err" '' 'without a message'
 cp "$out_file" keys
 is "$(grep '^\[' keys)" '[broker]
-[queue:NAME], and [defaults] for all queues of a file' 'section by section'
+[queue:NAME], and [defaults] for all queues of a file
+[exchange:NAME], for a further exchange of yours
+[bindings:NAME], for further bindings of the entry NAME' 'section by section'
 is "$(grep -n ' $' keys)" '' 'no line ends in a blank'
 
 # The columns are aligned: there are two blanks before each heading's column.

@@ -102,7 +102,7 @@ for pair in exchange:exchange_name retries:retry_attempts max_retries:retry_atte
 done
 write 'routing_key = k' 'exchange_type = topic'
 run "$lilyq" plan
-has "$err" "'exchange_type'; v2 has only direct exchanges" 'exchange_type gets the reason'
+has "$err" "'exchange_type'; an entry's exchange is always direct" 'exchange_type gets the reason'
 
 warns '"a","b"' quotes
 warns "'k" quotes
@@ -112,11 +112,11 @@ warns 'orders; main' "';' starts a comment only"
 warns 'orders;' "';' starts a comment only"
 warns $'a\xe2\x80\x8bb' 'U\+200B'
 warns $'a\xc2\xa0b' 'U\+00A0'
-warns 'orders.*' 'wildcards; write an entry for each exact key'
+warns 'orders.*' 'wildcards; to subscribe to a topic exchange.*bindings:NAME'
 warns '#' wildcard
 warns "\${KEY}" 'not replaced'
 for key in 'a.b, a.c' '["a"]' 'a.b a.c' 'a|b'; do
-    warns "$key" 'not a list; write an entry for each'
+    warns "$key" 'not a list; keep one key here.*bindings:NAME'
 done
 for key in '{{ key }}' "a.\$KEY" "\$(key)" '%KEY%' '%(key)s' '<%= key %>'; do
     warns "$key" 'template or variable is not replaced; write the name itself'

@@ -106,7 +106,7 @@ done
 # A new key needs a case above, or a place in one of these lists.
 always_acts=(confirm owner owns_vhost name exchange_name routing_key exchange_kind queue_type
     topology_ownership durable auto_delete exclusive single_active_consumer max_priority
-    message_ttl_ms dead_letter_exchange dead_letter_routing_key retry_attempts)
+    message_ttl_ms dead_letter_exchange dead_letter_routing_key retry_attempts type routing_keys)
 required=(retention.{main,retry_bucket,dead_letter}_max_{messages,bytes})
 depends_on_broker=(url vhost username management_url policies retire forget renamed_from)
 for_consumers=(concurrency prefetch_count delivery_buffer_capacity max_message_size_bytes

@@ -5,7 +5,28 @@
 #include "compare/findings/unfinished.h"
 #include "compare/vhosts/choose.h"
 #include "core/base/text.h"
+#include "core/state/owners.h"
 #include "core/state/planned.h"
+
+/*
+ * Whether an earlier plan has a definitions file that the present input seems
+ * to lack by mistake. It does not if sections have replaced all of that file.
+ */
+static bool lacks_definitions(const struct lq_topology *all,
+                              const struct lq_topology *before,
+                              struct lq_arena *arena)
+{
+    if (!before || !lq_has_definitions(before) || lq_has_definitions(all)) {
+        return false;
+    }
+    struct lq_line_set known = lq_line_set_new(arena);
+    struct lq_line_set former = lq_line_set_new(arena);
+
+    lq_plan_lines(all, &known);
+    lq_plan_lines(before->entries, &known);
+    lq_plan_lines(before, &former);
+    return !all->only_sections || lq_lines_lacking(&former, &known).count > 0;
+}
 
 enum lq_status lq_prune_choose(const struct lq_topology *all,
                                const struct lq_earlier *against,
@@ -19,11 +40,13 @@ enum lq_status lq_prune_choose(const struct lq_topology *all,
         before ? lq_topology_names(before, diags->arena) : planned;
     enum lq_status status = lq_retire_check(about, diags);
 
-    if (before && before->entries && !all->entries) {
+    if (lacks_definitions(all, before, diags->arena)) {
         return lq_error(
-            diags, NULL,
-            "%s has definitions, but this command needs queue entries",
-            against->name);
+            diags, NULL, "%s has definitions%s", against->name,
+            all->only_sections
+                ? " that the sections lack: name the definitions file too, or "
+                  "first deploy sections for all of it"
+                : ", but this command needs queue entries");
     }
     if (before && before->vhost && !before->portable &&
         !lq_str_equal(before->vhost, about->live->vhost)) {

@@ -3,6 +3,7 @@
 
 #include "compare/lint/literal.h"
 #include "compare/lint/no_effect.h"
+#include "compare/lint/sections.h"
 
 void lilyq_set_toml_parser(struct lilyq *run, lilyq_toml_parser parser)
 {
@@ -78,6 +79,9 @@ enum lilyq_status lilyq_check_names(struct lilyq *run)
     if (status == LQ_OK) {
         lq_warn_literals(lq_session_chosen(run), &run->config.broker, ignores,
                          &accepted, &run->diags);
+        lq_warn_section_literals(&run->config.route_sections,
+                                 lq_session_plan(run), ignores, &accepted,
+                                 &run->diags);
     }
     return lq_session_end(run, status);
 }

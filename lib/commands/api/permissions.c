@@ -32,8 +32,8 @@ static enum lq_status fill_in(struct lilyq *run,
                         "a user's name must be UTF-8 and not empty, not '%s'",
                         out->user);
     }
-    return lq_permissions_build(lq_session_entries(run), role, &run->diags,
-                                &out->permissions);
+    return lq_permissions_build(run->wanted.without_definitions, role,
+                                &run->diags, &out->permissions);
 }
 
 static enum lq_status render(struct lilyq *run,

@@ -7,6 +7,7 @@
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/policy/conflict.h"
+#include "core/state/planned.h"
 #include "output/rehearse.h"
 #include "plan/explain/figure.h"
 
@@ -71,6 +72,7 @@ static enum lq_status rehearse(struct lilyq *run,
                                      live);
     }
     if (status == LQ_OK) {
+        lq_live_add_sections(live, run->wanted.without_definitions);
         status = lq_check_broker(rehearsal->client);
     }
     if (status == LQ_OK) {

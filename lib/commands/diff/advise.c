@@ -776,7 +776,7 @@ void lq_advise_diff(struct lq_advice *advice, struct lq_diff_document *drift)
         return;
     }
     /* an export or an earlier file may be all that names the vhost */
-    if (!it.vhost && plan->entries && !plan->vhost &&
+    if (!it.vhost && lq_has_definitions(plan) && !plan->vhost &&
         !lq_str_equal_or_null(live->vhost, "/")) {
         it.vhost = live->vhost;
     }

@@ -298,9 +298,13 @@ static void check_readable(const struct lq_live *live, struct lq_map *checked,
 static void check_rename(const struct lq_steps_run *run,
                          const struct lq_change *change)
 {
-    const char *const file =
+    const struct lq_run_part *const part =
         change->action == LQ_ACTION_RENAME && run->wanted.owner
-            ? lq_skipped_file_with(run->wanted.first.all,
+            ? lq_run_part_in(run, change->last->vhost, true)
+            : NULL;
+    const char *const file =
+        part
+            ? lq_skipped_file_with(run->wanted.first.all, &part->before,
                                    lq_json_get_text(change->before, "name", ""))
             : NULL;
 

@@ -152,7 +152,8 @@ const char *lq_advice_on_type(const struct lq_finding *finding,
             arena,
             "a direct exchange matches only exact keys, so each binding of "
             "this %s exchange would match only its own key: use an exchange "
-            "of your own, and bind it to this exchange in a definitions file; "
+            "of your own, and bind the queue to this exchange in "
+            "[bindings:NAME] or a definitions file; "
             "if those keys are right, stop the publishers before sync "
             "replaces it",
             lq_shown(arena, former));
@@ -168,8 +169,8 @@ const char *lq_advice_on_type(const struct lq_finding *finding,
     return lq_format(
         arena,
         "a direct exchange matches only exact keys, so %s would "
-        "stop matching: use an exchange of your own, and bind it "
-        "to this exchange in a definitions file; if those "
+        "stop matching: use an exchange of your own, and bind the queue "
+        "to this exchange in [bindings:NAME] or a definitions file; if those "
         "bindings are yours, stop the publishers before sync replaces it",
         stopped);
 }

@@ -177,7 +177,7 @@ static void check_binding(struct undefined_search *search,
             : (planned ? lq_is_connection_queue
                        : lq_is_worker_queue)(search->live, to) ||
                   is_stand_in(search, to) ||
-                  (!search->plan->entries &&
+                  (!lq_has_definitions(search->plan) &&
                    lq_map_get(&search->settled.maps[LQ_QUEUE], to))) {
         return;
     }

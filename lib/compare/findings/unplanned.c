@@ -215,10 +215,11 @@ static void judge(struct evidence_search *search, struct lq_finding *finding)
     const struct lq_unplanned_case *const about = search->about;
     const char *const owner = about->plan->owner;
     const char *const line = lq_finding_line(finding, search->arena);
-    struct lq_unplanned object = {.finding = finding,
-                                  .other_owner =
-                                      lq_other_owner(about->live, owner, line),
-                                  .arena = search->arena};
+    struct lq_unplanned object = {
+        .finding = finding,
+        .other_owner = lq_other_owner(about->live, owner, line),
+        .has_definitions = lq_has_definitions(about->plan),
+        .arena = search->arena};
 
     if (!finding->is_listed && lq_line_set_has(&search->left, line)) {
         finding->verdict = LQ_VERDICT_UNSAID;
@@ -234,6 +235,12 @@ static void judge(struct evidence_search *search, struct lq_finding *finding)
     if (finding->logical && lq_finding_is_foreign(finding)) {
         object.acceptance =
             lq_map_get(&about->accepting, finding->logical->entry->name);
+    }
+    /* sections claim the bindings of main queues, and no other objects */
+    if (about->plan->only_sections && (about->run & LQ_OWNS_VHOST) &&
+        lq_finding_is_undefined(finding) &&
+        !feeds_main_queue(search, finding)) {
+        finding->code = LQ_EXCHANGE_UNPLANNED + (unsigned)finding->resource;
     }
     if (object.other_owner) {
         found |= LQ_IS_OF_OTHER |
@@ -291,7 +298,7 @@ static void find_lines(struct evidence_search *search,
     }
     /* any other run deletes only what the objects of its own files have left */
     if (about->plan->owner || about->has_earlier ||
-        (about->run & LQ_OWNS_VHOST)) {
+        about->plan->only_sections || (about->run & LQ_OWNS_VHOST)) {
         search->skipped = lq_skipped_lines(about->plan, about->live);
     }
 }

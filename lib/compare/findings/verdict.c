@@ -69,7 +69,9 @@ static void say_of_connection(const struct lq_unplanned *object)
 static void say_feeds(const struct lq_unplanned *object)
 {
     make_note(object->finding, LQ_BINDING_UNPLANNED,
-              "routes other messages into the main queue", NULL);
+              "routes other messages into the main queue",
+              "this is not counted as drift: add the binding to lilyq.ini as "
+              "[bindings:NAME], or delete it by hand");
 }
 
 static void say_returned(const struct lq_unplanned *object)
@@ -95,8 +97,9 @@ static void say_other_source(const struct lq_unplanned *object)
     object->finding->advice = lq_format(
         object->arena,
         "an application or another team may need the binding, so sync keeps "
-        "it: add it to the file, give its queue 'foreign_bindings', or delete "
-        "it with sync and '--owns-vhost --only %s'",
+        "it: add it to the file, %sor delete it with sync and '--owns-vhost "
+        "--only %s'",
+        object->has_definitions ? "give its queue 'foreign_bindings', " : "",
         lq_shell_quoted(object->arena, object->finding->name));
 }
 
@@ -131,7 +134,7 @@ static const struct verdict_row rows[] = {
     {LQ_HAS_RETURNED, 0, LQ_VERDICT_UNSAID, NULL},
 
     /* An entry's consumers get the messages of such a binding, whoever has made
-       it. Only definitions with '--owns-vhost' make it drift. */
+       it. Only definitions or sections with '--owns-vhost' make it drift. */
     {LQ_FEEDS_MAIN_QUEUE, LQ_IS_SKIPPED | LQ_OWNS_VHOST, LQ_VERDICT_NOTE,
      say_feeds},
 

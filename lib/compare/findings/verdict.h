@@ -64,6 +64,7 @@ struct lq_unplanned {
     const char *other_owner;  /* with LQ_IS_OF_OTHER */
     const char *skipped_file; /* with LQ_IS_SKIPPED or LQ_MAY_BE_SKIPPED */
     const char *acceptance;   /* with LQ_IS_ACCEPTED: the comment's reason */
+    bool has_definitions;     /* the input has a definitions file */
     struct lq_arena *arena;   /* for the finding's texts */
 };
 

@@ -124,6 +124,21 @@ const char *lq_ignores_reason(struct lq_ignores *ignores,
     return nearest;
 }
 
+const char *lq_finding_ignored(struct lq_ignores *ignores,
+                               const struct lq_lint_finding *finding)
+{
+    if (finding->section) {
+        /* comments are looked up by the place of an entry */
+        return lq_ignores_reason(
+            ignores, &(struct lq_entry){.place = finding->section->place},
+            LQ_FIELD_COUNT, finding->code);
+    }
+    return finding->logical
+               ? lq_ignores_reason(ignores, finding->logical->entry,
+                                   finding->field, finding->code)
+               : NULL;
+}
+
 /*
  * Whether this run could have a finding of that code: other runs may be about
  * another broker or none, or have other limits.
@@ -156,13 +171,7 @@ void lq_lint_ignores(struct lq_lint_run *run)
     /* Those after the first `count` are about comments. */
     findings = run->findings.items;
     for (size_t i = 0; i < count; ++i) {
-        struct lq_lint_finding *const finding = &findings[i];
-
-        if (finding->logical) {
-            finding->reason =
-                lq_ignores_reason(&ignores, finding->logical->entry,
-                                  finding->field, finding->code);
-        }
+        findings[i].reason = lq_finding_ignored(&ignores, &findings[i]);
     }
     /* The comment of 'lilyq init' may stay once its advice is followed. */
     for (size_t i = 0; i < run->topology->logical_count; ++i) {

@@ -5,6 +5,7 @@
 #include "compare/findings/neighbours.h"
 #include "compare/findings/shadow.h"
 #include "compare/findings/unfinished.h"
+#include "compare/lint/sections.h"
 #include "compare/lint/ties.h"
 #include "compare/lint/vhost.h"
 #include "core/base/text.h"
@@ -24,6 +25,7 @@ struct lint_input {
     struct lq_array accepted;  /* struct lq_accepted */
     struct lq_map warnings;    /* struct lq_array of struct lq_diag, by vhost */
     struct lq_array general;   /* those that name no vhost */
+    struct lq_array of_sections; /* for lint_entries(): lint/sections.h */
 };
 
 /* Reads the source, which must show a broker as a whole. */
@@ -100,16 +102,18 @@ static struct lq_lint_settings settings_of(const struct lint_input *input,
     const struct lilyq_lint_options *const options = input->request->options;
     const struct lq_config *const config = input->request->wanted->config;
 
-    return (struct lq_lint_settings){.version = input->version,
-                                     .max_window_millis =
-                                         options->max_window_millis,
-                                     .max_disk_bytes = options->max_disk_bytes,
-                                     .remarks = config->remarks.items,
-                                     .remark_count = config->remarks.count,
-                                     .broker = &config->broker,
-                                     .chosen = mark_chosen(vhost, input->arena),
-                                     .only_errors = input->request->only_errors,
-                                     .accepted = input->accepted};
+    return (struct lq_lint_settings){
+        .version = input->version,
+        .max_window_millis = options->max_window_millis,
+        .max_disk_bytes = options->max_disk_bytes,
+        .remarks = config->remarks.items,
+        .remark_count = config->remarks.count,
+        .broker = &config->broker,
+        .chosen = mark_chosen(vhost, input->arena),
+        .only_errors = input->request->only_errors,
+        .accepted = input->accepted,
+        .has_sections = config->route_sections.count > 0,
+        .of_sections = input->of_sections};
 }
 
 /* The lq_shared_keys() that a broker with these differences would have after
@@ -191,6 +195,9 @@ static enum lq_status lint_entries(const struct lint_input *input,
     if (options->source) {
         status = read_live(input->request, &live);
     }
+    if (status == LQ_OK && options->source) {
+        lq_live_add_sections(&live, vhost->all);
+    }
     /* by themselves, these policies cause no error */
     if (status == LQ_OK && (options->source || !settings.only_errors)) {
         status = lq_own_policies_at(vhost->entries,
@@ -256,6 +263,9 @@ static enum lq_status lint_beside(const struct lint_input *input,
     settings.live = &live;
     settings.diff = &diff;
     settings.shared = check->shared;
+    settings.of_sections =
+        lq_section_findings(&input->request->wanted->config->route_sections,
+                            vhost->all, out, arena);
     if (vhost->all->policy_count + vhost->all->operator_policy_count > 0) {
         lq_diff_overridden(entries, &check->graph->policies,
                            settings.only_errors, arena, &diff);
@@ -372,6 +382,12 @@ static enum lq_status read_input(const struct lint_input *input,
                        ? input->request->file_version
                        : wanted->first.all->exported_by;
     out->source = lq_wanted_file(wanted);
+    if (plan->only_sections) {
+        const struct lq_route_section *const first =
+            wanted->config->route_sections.items;
+
+        out->source = first->place.file;
+    }
     /* Of an exchange that a file only binds to, the type is not known. */
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         const struct lq_exchange *const exchange = &plan->exchanges[i];
@@ -441,8 +457,7 @@ static enum lq_status lint_graph(const void *context,
     const enum lq_status status = lq_lint_vhost(&check, out);
 
     job->check->has_valid_objects = check.has_valid_objects;
-    if (status != LQ_OK || !job->vhost ||
-        job->vhost->entries->logical_count == 0) {
+    if (status != LQ_OK || !job->vhost || !lq_has_v2_part(job->vhost->all)) {
         return status;
     }
     return lint_beside(job->input, job->vhost, &check, out);
@@ -564,13 +579,54 @@ static enum lq_status lint_vhosts(struct lint_input *input,
     return status;
 }
 
+/*
+ * Sets `of_sections`. A source does not have the places of the sections, so
+ * their findings come from a lint of the files alone.
+ */
+static enum lq_status find_in_sections(struct lint_input *input)
+{
+    const struct lq_wanted *const wanted = input->request->wanted;
+
+    if (!input->request->options->source || !wanted->first.all->only_sections) {
+        input->of_sections =
+            lq_section_findings(&wanted->config->route_sections,
+                                wanted->first.all, NULL, input->arena);
+        return LQ_OK;
+    }
+    const struct lilyq_lint_options no_options = {0};
+    struct lq_lint_request request = *input->request;
+    struct lint_input offline = *input;
+    struct lq_lint_report report;
+
+    request.options = &no_options;
+    offline.request = &request;
+    offline.accepted.count = 0;
+    const enum lq_status status =
+        lint_queues(&offline, &wanted->first, &report);
+
+    lq_array_init(&input->of_sections, sizeof(struct lq_lint_finding));
+    for (size_t i = 0; status == LQ_OK && i < report.findings.count; ++i) {
+        const struct lq_lint_finding *const at = lq_lint_at(&report, i);
+
+        /* only the graph finds what further routes do to an entry's queue */
+        if (at->section ||
+            (at->member && at->severity == LILYQ_SEVERITY_ERROR)) {
+            lq_array_add(&input->of_sections, at, input->arena);
+        }
+    }
+    return status;
+}
+
 enum lq_status lq_lint_input(const struct lq_lint_request *request,
                              struct lq_lint_report *out)
 {
     const struct lq_vhost *const first = &request->wanted->first;
-    const bool has_files =
-        first->plan && first->plan->entries && !request->entry_errors;
     const bool all_queues = request->all_queues;
+    /* unlike a definitions file, sections can be checked on a source */
+    const bool has_files = first->plan && first->plan->entries &&
+                           !request->entry_errors &&
+                           !(first->plan->only_sections &&
+                             (request->options->source || all_queues));
     struct lq_diags *const diags = request->diags;
     struct lint_input input = {.request = request,
                                .diags = diags,
@@ -579,7 +635,8 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
                                .general.item_size = sizeof(struct lq_diag)};
     enum lq_status status = LQ_OK;
 
-    if (has_files && first->plan->whole && !request->only_errors) {
+    if (has_files && lq_has_definitions(first->plan) && first->plan->whole &&
+        !request->only_errors) {
         return lq_wanted_need_entries(request->wanted, "'--only'", diags);
     }
     if (has_files && request->options->source) {
@@ -602,13 +659,22 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
         return lint_queues(&input, NULL, out);
     }
     if (!has_files) {
-        status = lint_entries(&input, first, out);
+        status = find_in_sections(&input);
+        if (status == LQ_OK) {
+            status = lint_entries(&input, first, out);
+        }
         if (status == LQ_OK && !request->only_errors) {
             lq_lint_add_unused(&input.accepted, NULL, input.arena, out);
         }
         return status;
     }
     read_warnings(&input);
-    return first->name ? lint_vhosts(&input, out)
-                       : lint_queues(&input, first, out);
+    status = first->name ? lint_vhosts(&input, out)
+                         : lint_queues(&input, first, out);
+    /* without definitions, each queue is reported as a part of its entry */
+    if (status == LQ_OK && first->plan->only_sections) {
+        out->graph = NULL;
+        out->chosen = mark_chosen(first, input.arena);
+    }
+    return status;
 }

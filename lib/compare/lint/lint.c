@@ -253,6 +253,13 @@ enum lq_status lq_lint(const struct lq_topology *topology,
     lq_lint_unapplied(&run);
     lq_lint_bindings(&run);
     add_shared(&run);
+    for (size_t i = 0; i < settings->of_sections.count; ++i) {
+        struct lq_lint_finding finding =
+            *(struct lq_lint_finding *)lq_array_at(&settings->of_sections, i);
+
+        finding.order = run.findings.count;
+        lq_array_add(&run.findings, &finding, arena);
+    }
     lq_lint_ignores(&run);
     accept_findings(&run);
     lq_lint_fit_advice(&run);

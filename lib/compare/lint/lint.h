@@ -180,6 +180,8 @@ struct lq_lint_settings {
     struct lq_array accepted; /* struct lq_accepted */
     /* struct lq_lint_finding: what lint/vhost.h finds in the entries' queues */
     struct lq_array shared;
+    bool has_sections; /* the input has [exchange:NAME] or [bindings:NAME] */
+    struct lq_array of_sections; /* the same of lq_section_findings() */
 };
 
 /* One thing that a rule found. */
@@ -199,6 +201,9 @@ struct lq_lint_finding {
     const char *reason;        /* why it is ignored; NULL: it counts */
     size_t order;              /* its number in the order of finding */
     const char *vhost;         /* in a report on several; or NULL */
+    const char *external; /* the undefined object that LQ065 names; or NULL */
+    /* That it is about, and whose comments may accept it; or NULL. */
+    const struct lq_route_section *section;
 };
 
 struct lq_queue_graph;
@@ -263,6 +268,10 @@ const char *lq_ignores_reason(struct lq_ignores *ignores,
                               const struct lq_entry *entry,
                               enum lq_entry_field field,
                               enum lq_lint_code code);
+
+/* The same for a finding about an entry or a section. */
+const char *lq_finding_ignored(struct lq_ignores *ignores,
+                               const struct lq_lint_finding *finding);
 
 const struct lq_lint_finding *lq_lint_at(const struct lq_lint_report *report,
                                          size_t index);

@@ -38,8 +38,12 @@ static const char *describe(const struct lq_key *key, const void *section,
         (key->type == LQ_KEY_TEXT && strstr(text, "${"))) {
         return NULL;
     }
+    /* the entries that inherit a name share one finding's text */
+    const struct lq_entry *const own =
+        entry && !(entry->inherited & lq_field_bit(key->field)) ? entry : NULL;
     const char *const notation = lq_find_notation(
-        key, text, entry && (entry->quoted & lq_field_bit(key->field)), arena);
+        key, text, entry && (entry->quoted & lq_field_bit(key->field)), own,
+        arena);
     return notation ? lq_format(arena, "'%s' is '%s'%s", key->name,
                                 lq_shown(arena, text), notation)
                     : NULL;

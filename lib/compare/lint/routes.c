@@ -206,7 +206,9 @@ void lq_lint_bindings(struct lq_lint_run *run)
                 lq_shown(run->arena, finding->name),
                 lq_shown(run->arena, finding->binding->source),
                 lq_shown(run->arena, finding->binding->routing_key),
-                live && !live->source ? "part of the entry" : "planned",
+                (live && !live->source) || run->settings->has_sections
+                    ? "part of the entry"
+                    : "planned",
                 effect);
         }
     }

@@ -305,7 +305,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         ROW("LQ044", "name-as-written", ERROR, ALWAYS,
             "a name or key has a list, a wildcard, a template, an invisible "
             "character, quotes or a comment: the broker gets it as it is",
-            "write one exact name; an entry has one routing key",
+            "write one exact name; further keys and patterns belong in "
+            "[bindings:NAME]",
             ONLY_ENTRIES("JSON quotes each name, and plan warns of templates")),
     [LQ_LINT_QUORUM_NAME_TOO_LONG] =
         ROW("LQ045", "quorum-name-too-long", WARNING, ALWAYS,

@@ -140,8 +140,8 @@ void lq_vhost_add(struct lq_vhost_lint *lint, struct lq_lint_finding finding)
         finding.advice =
             advice[code] ? advice[code] : lq_lint_rule(code)->advice;
     }
-    finding.reason = lq_accepted_find(&lint->accepted, code,
-                                      finding.queue ? finding.queue : "");
+    const char *const name = finding.queue ? finding.queue : finding.external;
+    finding.reason = lq_accepted_find(&lint->accepted, code, name ? name : "");
     finding.group = finding.queue;
     finding.order = lint->findings.count;
     lq_array_add(&lint->findings, &finding, lint->graph->arena);

@@ -5,8 +5,10 @@
 #include "compare/lint/vhost.h"
 
 #include "compare/lint/spelling.h"
+#include "core/base/shell.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
+#include "core/model/names.h"
 #include "core/model/violations.h"
 #include "core/state/planned.h"
 
@@ -372,6 +374,34 @@ static bool may_have_misspelt_route(const struct lq_queue_graph *graph)
     return false;
 }
 
+/*
+ * The finding about an external end of a binding has that object's name, so
+ * that '--ignore' can accept it without every misspelt member.
+ */
+static void report_warning(const struct object_lint *check,
+                           const struct lq_diag *warning)
+{
+    struct lq_lint_finding finding = {.code = LQ_LINT_FILE_WARNING,
+                                      .severity = LILYQ_SEVERITY_WARNING,
+                                      .place = warning->place,
+                                      .text = warning->text};
+    size_t length = 0;
+
+    if (lq_name_ends(warning->text, LQ_NOT_DEFINED, &length)) {
+        const size_t start = strcspn(warning->text, "'") + 1;
+
+        finding.external =
+            lq_strndup(check->arena, warning->text + start, length - start);
+        finding.advice = lq_format(
+            check->arena,
+            "correct the name or define the object; if it is another team's, "
+            "accept this finding with '--ignore %s'",
+            lq_shell_quoted(check->arena, lq_name_join(check->arena, "LQ065:",
+                                                       finding.external)));
+    }
+    lq_vhost_add(check->lint, finding);
+}
+
 void lq_vhost_check_objects(struct lq_vhost_lint *lint)
 {
     struct lq_diag *const warnings = lint->warnings.items;
@@ -400,11 +430,7 @@ void lq_vhost_check_objects(struct lq_vhost_lint *lint)
     }
     for (size_t i = 0; i < lint->warnings.count; ++i) {
         if (!lq_map_get(&check.refused, warnings[i].text)) {
-            lq_vhost_add(lint, (struct lq_lint_finding){
-                                   .code = LQ_LINT_FILE_WARNING,
-                                   .severity = LILYQ_SEVERITY_WARNING,
-                                   .place = warnings[i].place,
-                                   .text = warnings[i].text});
+            report_warning(&check, &warnings[i]);
         }
     }
 }

@@ -28,7 +28,8 @@ static const char *why_misrouted(const struct lq_queue_graph *graph,
         return "an exchange of that type ignores keys, so every message "
                "matches";
     }
-    if (written.is_pattern && !key.is_pattern) {
+    /* in a section, this is LQ044 */
+    if (written.is_pattern && !key.is_pattern && !binding->in_section) {
         return "a direct exchange has no wildcards, so only this very key "
                "matches";
     }

@@ -4,6 +4,7 @@
 #include "core/base/file.h"
 #include "core/base/text.h"
 #include "core/json/parse.h"
+#include "plan/definitions/sections.h"
 #include "plan/entries/deployment.h"
 #include "plan/entries/directory.h"
 #include "plan/v2/plan.h"
@@ -81,6 +82,46 @@ static const char *take_present_settings(struct lq_config *earlier,
     return file;
 }
 
+/*
+ * The same for the sections [exchange:NAME] and [bindings:NAME] of the present
+ * files without entries, which join the earlier plan. They report nothing,
+ * since they were written for the present entries.
+ */
+static void take_present_sections(struct lq_earlier *earlier)
+{
+    const struct lq_config *const present = earlier->wanted->config;
+    struct lq_arena *const arena = earlier->diags->arena;
+    struct lq_array sections = {.item_size = sizeof(struct lq_route_section)};
+    struct lq_map entry_files = {.arena = arena}; /* of the present input */
+    struct lq_map former_entries = {.arena = arena};
+    struct lq_diags unheard;
+
+    for (size_t i = 0; i < earlier->plan->logical_count; ++i) {
+        lq_map_keep(&former_entries, earlier->plan->logicals[i].entry->name,
+                    earlier);
+    }
+    for (size_t i = 0; i < present->entries.count; ++i) {
+        const struct lq_entry *const entry = lq_array_at(&present->entries, i);
+
+        lq_map_keep(&entry_files, entry->place.file, entry);
+    }
+    for (size_t i = 0; i < present->route_sections.count; ++i) {
+        const struct lq_route_section *const at =
+            lq_array_at(&present->route_sections, i);
+
+        if (!lq_map_get(&entry_files, at->place.file) &&
+            (at->kind == LQ_SECTION_EXCHANGE ||
+             lq_map_get(&former_entries, at->name))) {
+            lq_array_add(&sections, at, arena);
+            earlier->settings_file = earlier->settings_file
+                                         ? earlier->settings_file
+                                         : at->place.file;
+        }
+    }
+    lq_diags_init(&unheard, arena);
+    earlier->plan = lq_sections_plan(&sections, earlier->plan, &unheard);
+}
+
 static enum lq_status plan_entries(struct lq_earlier *earlier,
                                    const struct lq_document *document)
 {
@@ -106,7 +147,15 @@ static enum lq_status plan_entries(struct lq_earlier *earlier,
         status = lq_worse(status, lq_plan_build(config.entries.items,
                                                 config.entries.count, &own,
                                                 &earlier->plan));
+        lq_sections_check(&config, &own);
+        earlier->plan =
+            lq_sections_plan(&config.route_sections, earlier->plan, &own);
     }
+    if (document->text && config.has_queue_list && earlier->plan &&
+        earlier->wanted->config->route_sections.count > 0) {
+        take_present_sections(earlier);
+    }
+    status = lq_worse(status, lq_diags_status(&own, 0));
     lq_diags_sort(&own);
     hand_on_errors(&own, earlier->diags);
     earlier->config = lq_clone(own.arena, &config, sizeof(config));
@@ -114,6 +163,33 @@ static enum lq_status plan_entries(struct lq_earlier *earlier,
                ? add_definitions(earlier, config.definitions.items,
                                  config.definitions.count)
                : status;
+}
+
+/*
+ * Reads a saved plan of entries and sections. Its entries stay entries, so that
+ * their former buckets are known as such. That fails if a section has taken
+ * over an object of an external entry; all objects are then definitions.
+ */
+static enum lq_status read_saved_sections(struct lq_earlier *earlier,
+                                          const struct lq_json_source *source)
+{
+    struct lq_diags unheard;
+
+    lq_diags_init(&unheard, earlier->diags->arena);
+    enum lq_status status =
+        lq_plan_read_entries(&earlier->saved, &unheard, &earlier->plan);
+
+    if (status != LQ_NOMEM) {
+        status = add_definitions(earlier, source, 1);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    struct lq_topology plan = *earlier->plan;
+
+    plan.only_sections = true;
+    earlier->plan = lq_clone(unheard.arena, &plan, sizeof(plan));
+    return earlier->plan ? LQ_OK : LQ_NOMEM;
 }
 
 /*
@@ -147,12 +223,15 @@ static enum lq_status read_plan(struct lq_earlier *earlier,
         document.input = LILYQ_INPUT_JSON;
         return plan_entries(earlier, &document);
     }
+    earlier->saved.document = root;
+    earlier->saved.file = earlier->name;
+    if (json_is_true(json_object_get(root, "only_sections"))) {
+        return read_saved_sections(earlier, &source);
+    }
     /* a plan with definitions lists every object as definitions do */
     if (json_is_true(json_object_get(root, "definitions"))) {
         return add_definitions(earlier, &source, 1);
     }
-    earlier->saved.document = root;
-    earlier->saved.file = earlier->name;
     return lq_plan_read(&earlier->saved, earlier->diags, &unheard,
                         &earlier->plan);
 }

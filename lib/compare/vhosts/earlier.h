@@ -15,7 +15,7 @@ struct lq_earlier {
     const struct lq_topology *plan;
     const struct lq_config *config;  /* NULL: it is a saved plan */
     struct lq_records_input records; /* the definitions files that it had */
-    /* The present file whose [broker] stands in for its own; or NULL. */
+    /* The present file whose sections stand in for its own; or NULL. */
     const char *settings_file;
 };
 

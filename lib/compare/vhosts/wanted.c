@@ -2,6 +2,7 @@
 
 #include "compare/records/records.h"
 #include "core/base/text.h"
+#include "plan/definitions/sections.h"
 #include "plan/entries/deployment.h"
 #include "plan/entries/removals.h"
 #include "plan/v2/plan.h"
@@ -234,16 +235,24 @@ enum lq_status lq_wanted_plan(struct lq_wanted *wanted, struct lq_diags *diags)
     enum lq_status status = lq_plan_build(config->entries.items,
                                           config->entries.count, diags, &plan);
 
+    const size_t errors = diags->error_count;
+
     if (config->unread_entries.count > 0) {
-        status =
-            lq_worse(status, lq_plan_build(config->unread_entries.items,
-                                           config->unread_entries.count, diags,
-                                           &wanted->definitions.spared));
+        const struct lq_topology *unread = NULL;
+
+        status = lq_worse(status, lq_plan_build(config->unread_entries.items,
+                                                config->unread_entries.count,
+                                                diags, &unread));
+        wanted->definitions.spared =
+            lq_sections_plan(&config->unread_route_sections, unread, diags);
     }
     wanted->definitions.files = config->definitions.items;
     wanted->definitions.count = config->definitions.count;
-    plan = status == LQ_OK ? plan : NULL;
-    const size_t errors = diags->error_count;
+    lq_sections_check(config, diags);
+    plan = lq_sections_plan(&config->route_sections,
+                            status == LQ_OK ? plan : NULL, diags);
+    wanted->without_definitions =
+        plan ? lq_plan_with_owner(plan, wanted->owner, diags->arena) : NULL;
     wanted->removals =
         lq_config_removals(config, wanted->definitions.from_vhost, diags);
     status = lq_worse(status, add_definitions(wanted, diags, &plan));

@@ -10,7 +10,7 @@
 struct lq_vhost {
     /* Set if the files are planned for all their vhosts; problems name it. */
     const char *name;
-    const struct lq_topology *all;     /* of entries and definitions files */
+    const struct lq_topology *all;     /* of all files */
     const struct lq_topology *entries; /* the part of `all` that is v2 */
     const struct lq_topology *plan;    /* the part that is chosen, or `all` */
     const struct lq_vhost *next;
@@ -33,12 +33,14 @@ struct lq_wanted {
      * next, so that the first stands for all in a document. */
     struct lq_vhost first;              /* zeroed without a plan */
     const struct lq_removals *removals; /* each plan has them too */
+    /* The plan of all entries and sections, with the owner. */
+    const struct lq_topology *without_definitions;
     const char *home_vhost; /* of objects that name none, among several */
     const struct lq_records *records;       /* NULL without the whole file */
     struct lq_definitions_summary left_out; /* zeroed without `entries_only` */
 };
 
-/* Plans entries and definitions files. LQ_OK, LQ_INVALID or LQ_NOMEM. */
+/* Plans all files. LQ_OK, LQ_INVALID or LQ_NOMEM. */
 enum lq_status lq_wanted_plan(struct lq_wanted *wanted,
                               struct lq_diags *diags) LQ_CHECK;
 

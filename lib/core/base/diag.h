@@ -128,9 +128,12 @@ void lq_warning(struct lq_diags *diags, const struct lq_place *place,
 /* Ends a warning about an object that the files use, and do not define. */
 #define LQ_MUST_EXIST "must exist on the broker"
 
+/* Follows the name in the warning about such an end of a binding. */
+#define LQ_NOT_DEFINED "' is bound, but not defined: it " LQ_MUST_EXIST
+
 /*
- * Whether that is the text of a warning. It matters only without a broker: a
- * run that has one reports the object if it is missing.
+ * Whether LQ_MUST_EXIST ends the text of a warning. It matters only without a
+ * broker: a run that has one reports the object if it is missing.
  */
 bool lq_is_of_external(const char *text);
 

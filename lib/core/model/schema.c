@@ -9,6 +9,8 @@
 static const char *const exchange_kinds[] = {"direct", NULL};
 static const char *const queue_types[] = {"classic", "quorum", NULL};
 static const char *const ownerships[] = {"framework_managed", "external", NULL};
+const char *const lq_section_exchange_types[] = {"direct", "topic", "fanout",
+                                                 NULL};
 /* each second word means yes */
 static const char *const answers[] = {"no", "yes", "false", "true", NULL};
 
@@ -24,6 +26,12 @@ const struct lq_key lq_keys[] = {
      .field = (id),                                                            \
      .name = (key),                                                            \
      .offset = offsetof(struct lq_entry, member),                              \
+     __VA_ARGS__},
+#include "core/model/keys.def"
+#define ROUTE_KEY(kind, ctype, member, ...)                                    \
+    {.section = (kind),                                                        \
+     .name = #member,                                                          \
+     .offset = offsetof(struct lq_route_section, member),                      \
      __VA_ARGS__},
 #include "core/model/keys.def"
 };
@@ -141,6 +149,12 @@ static const struct {
     {"exchange-type", "exchange_kind"},
     {"ttl", "message_ttl_ms"},
     {"type", "queue_type"},
+    {"exchange_kind", "type"},
+    {"exchange_type", "type"},
+    {"kind", "type"},
+    {"source", "exchange_name"},
+    {"key", "routing_keys"},
+    {"keys", "routing_keys"},
 };
 
 const struct lq_key *lq_keys_suggest(const struct lq_keys *keys,
@@ -171,7 +185,41 @@ const char *lq_key_suggestion(const struct lq_key *key, const char *meant,
                               const char *typed, struct lq_arena *arena)
 {
     return key == lq_key_of(LQ_EXCHANGE_KIND) && strstr(typed, "typ")
-               ? "v2 has only direct exchanges: leave the key out, or use a "
-                 "definitions file for other types"
+               ? lq_format(arena,
+                           "an entry's exchange is always direct, so leave the "
+                           "key out; %s",
+                           lq_advise_sections(NULL, "topic", arena))
                : lq_format(arena, "did you mean '%s'?", meant);
+}
+
+const char *lq_route_section_label(const struct lq_route_section *section,
+                                   struct lq_arena *arena)
+{
+    return lq_format(arena, "[%s:%s]",
+                     section->kind == LQ_SECTION_EXCHANGE ? "exchange"
+                                                          : "bindings",
+                     lq_shown(arena, section->name));
+}
+
+const char *lq_advise_sections(const struct lq_entry *entry, const char *type,
+                               struct lq_arena *arena)
+{
+    const char *const name = entry && entry->name ? entry->name : "NAME";
+    const char *const exchange =
+        entry && entry->exchange_name ? entry->exchange_name : "EXCHANGE";
+    const char *keys =
+        entry && entry->routing_key ? entry->routing_key : "KEYS";
+
+    if (lq_str_equal(type, "fanout")) {
+        keys = "\"\"";
+    }
+    return lq_shown(
+        arena,
+        lq_format(arena,
+                  "to subscribe to a %s exchange, give the entry another "
+                  "exchange_name and an exact routing_key, and add to "
+                  "lilyq.ini: '[bindings:%s]' with 'exchange_name = %s' and "
+                  "'routing_keys = %s', and if that exchange is yours, "
+                  "'[exchange:%s]' with 'type = %s'",
+                  type, name, exchange, keys, exchange, type));
 }

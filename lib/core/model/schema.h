@@ -25,7 +25,12 @@ enum lq_unit {
     LQ_UNIT_BYTES   /* likewise: lq_parse_bytes() */
 };
 
-enum lq_section { LQ_SECTION_BROKER, LQ_SECTION_QUEUE };
+enum lq_section {
+    LQ_SECTION_BROKER,
+    LQ_SECTION_QUEUE,
+    LQ_SECTION_EXCHANGE,
+    LQ_SECTION_BINDINGS
+};
 
 /* What model/keys.def says of one key. */
 struct lq_key {
@@ -38,6 +43,7 @@ struct lq_key {
     bool runtime_only;          /* checked, but no part of the topology */
     bool is_path;               /* LQ_KEY_TEXT: names a file */
     bool is_quantity;           /* LQ_KEY_TEXT: spelled as a number is */
+    bool is_list;               /* LQ_KEY_TEXT: see entries/list.h */
     uint64_t min;               /* LQ_KEY_INTEGER */
     uint64_t max;               /* LQ_KEY_INTEGER; bytes of LQ_KEY_IDENTITY */
     enum lq_unit unit;          /* LQ_KEY_INTEGER */
@@ -45,7 +51,7 @@ struct lq_key {
     const char *default_text;   /* as it would be written; NULL: absent */
     const char *example; /* where there is no default, or a poor one; or NULL */
     const char *help;    /* one sentence, no full stop */
-    size_t offset;       /* into struct lq_entry or struct lq_broker_settings */
+    size_t offset;       /* into the struct of its section */
 };
 
 /* The keys of [broker], e.g. LQ_BROKER_KEY_url, in the order of lq_keys. */
@@ -68,7 +74,46 @@ struct lq_broker_settings {
     struct lq_broker_settings *next; /* of the next environment, or NULL */
 };
 
-/* All rows: [broker] first, then the queue keys, the name included. */
+/* The keys of struct lq_route_section, in the order of lq_keys. */
+enum lq_route_key {
+#define ROUTE_KEY(section, ctype, member, ...) LQ_ROUTE_KEY_##member,
+#include "core/model/keys.def"
+    LQ_ROUTE_KEY_COUNT
+};
+
+/* The choices of 'type' in [exchange:NAME], up to a NULL. */
+extern const char *const lq_section_exchange_types[];
+
+/* An [exchange:NAME] or a [bindings:NAME] section. The arena owns its texts. */
+struct lq_route_section {
+    enum lq_section kind;
+    const char *name; /* of the exchange, or of the entry */
+#define ROUTE_KEY(section, ctype, member, ...) ctype member;
+#include "core/model/keys.def"
+    struct lq_array keys;  /* const char *: the items of `routing_keys` */
+    struct lq_place place; /* of the header */
+    unsigned lines[LQ_ROUTE_KEY_COUNT]; /* of its keys; 0: not given */
+    bool is_meant[LQ_ROUTE_KEY_COUNT];  /* a reported line was to set the key */
+    bool is_quoted; /* `exchange_name` stood in quotes, which are taken off */
+    bool is_broken; /* an error was reported, so the section gives no object */
+};
+
+/* "[exchange:NAME]" or "[bindings:NAME]", printable, to begin a message. */
+const char *lq_route_section_label(const struct lq_route_section *section,
+                                   struct lq_arena *arena);
+
+/*
+ * Advice that shows the sections which subscribe an entry to its exchange, if
+ * that has the `type`. Placeholders stand for what the entry lacks, and for all
+ * if `entry` is NULL.
+ */
+const char *lq_advise_sections(const struct lq_entry *entry, const char *type,
+                               struct lq_arena *arena);
+
+/*
+ * All rows: [broker] first, then the queue keys, the name included, and then
+ * the keys of struct lq_route_section.
+ */
 extern const struct lq_key lq_keys[];
 extern const size_t lq_key_count;
 
@@ -77,6 +122,12 @@ const struct lq_key *lq_key_find(enum lq_section section, const char *name);
 
 /* The row of a field of a queue entry. */
 const struct lq_key *lq_key_of(enum lq_entry_field field);
+
+/* The row of a key of struct lq_route_section. */
+static inline const struct lq_key *lq_route_key_of(enum lq_route_key key)
+{
+    return &lq_keys[LQ_BROKER_KEY_COUNT + LQ_FIELD_COUNT + (size_t)key];
+}
 
 /* Reads "15m" or "1GiB" as a row of that unit counts it, whatever its range. */
 bool lq_unit_read(enum lq_unit unit, const char *text, uint64_t *out);

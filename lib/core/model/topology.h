@@ -37,7 +37,7 @@ struct lq_removals;
 
 /*
  * Every exchange, queue and binding of a plan has these members, whether an
- * entry or a definitions file gives it:
+ * entry, a section or a definitions file gives it:
  *
  * - `place`: where the input has it.
  * - `group`: the name under which it is chosen, migrated and reported. That is
@@ -98,6 +98,7 @@ struct lq_binding {
     const struct lq_place *place;
     const char *group;
     bool to_exchange;                    /* the destination is an exchange */
+    bool in_section;                     /* a [bindings:NAME] gives it */
     const struct lq_argument *arguments; /* in the order of their keys */
     size_t argument_count;
 };
@@ -170,6 +171,7 @@ struct lq_skipped_file {
     /* With each of its vhosts, and its owner; NULL: the file has errors. */
     const struct lq_topology *plan;
     const struct lq_skipped_file *next;
+    bool is_guess; /* it was only found in a directory, and may be unrelated */
 };
 
 /*
@@ -190,8 +192,10 @@ struct lq_topology {
     const char *owner; /* names the deployment, see state/owners.h; or NULL */
     const struct lq_skipped_file *skipped; /* the first of them, or NULL */
     const struct lq_removals *removals;    /* see model/removal.h; or NULL */
-    /* The rest is zero unless definitions files add to the entries. */
+    /* The rest is zero unless definitions files add to the entries, or the
+       sections [exchange:NAME] and [bindings:NAME] do. */
     const struct lq_topology *entries; /* the v2 part; it has these logicals */
+    bool only_sections;                /* no definitions file adds to it */
     const char *vhost;                 /* NULL: the files fit any */
     bool portable; /* `vhost` is only where the files were exported from */
     const char *default_queue_type;       /* of the vhost; NULL: not given */
@@ -235,10 +239,16 @@ lq_v2_part(const struct lq_topology *topology)
     return topology->entries ? topology->entries : topology;
 }
 
-/* False if all of a topology comes from definitions files. */
+/* Whether the input of a topology has a definitions file. */
+static inline bool lq_has_definitions(const struct lq_topology *topology)
+{
+    return topology->entries && !topology->only_sections;
+}
+
+/* False if a topology has definitions files, and no entry. */
 static inline bool lq_has_v2_part(const struct lq_topology *topology)
 {
-    return !topology->entries || topology->logical_count > 0;
+    return !lq_has_definitions(topology) || topology->logical_count > 0;
 }
 
 /* Who declares the objects of an entry. */

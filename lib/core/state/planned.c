@@ -329,6 +329,30 @@ static void add_queue(struct lq_live *live, const struct lq_queue *queue)
     }
 }
 
+static void add_binding(struct lq_live *live, const struct lq_binding *planned)
+{
+    const struct lq_live_binding binding =
+        live_binding_of(planned, live->arena);
+    struct lq_live_binding *const item =
+        lq_clone(live->arena, &binding, sizeof(binding));
+
+    if (item) {
+        lq_arena_note(live->arena, lq_live_add_binding(live, item));
+    }
+}
+
+void lq_live_add_sections(struct lq_live *live, const struct lq_topology *plan)
+{
+    struct lq_binding_index index = {.live = live, .ids.arena = live->arena};
+
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        if (plan->bindings[i].in_section &&
+            lq_binding_index_has(&index, &plan->bindings[i]) == LQ_LIVE_NO) {
+            add_binding(live, &plan->bindings[i]);
+        }
+    }
+}
+
 enum lq_status lq_live_of(const struct lq_topology *plan,
                           struct lq_arena *arena, struct lq_live *out)
 {
@@ -345,14 +369,7 @@ enum lq_status lq_live_of(const struct lq_topology *plan,
         add_queue(out, &plan->queues[i]);
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
-        const struct lq_live_binding binding =
-            live_binding_of(&plan->bindings[i], arena);
-        struct lq_live_binding *const item =
-            lq_clone(arena, &binding, sizeof(binding));
-
-        if (item) {
-            lq_arena_note(arena, lq_live_add_binding(out, item));
-        }
+        add_binding(out, &plan->bindings[i]);
     }
     for (size_t i = 0; i < plan->policy_count; ++i) {
         struct lq_live_policy *const item =

@@ -73,6 +73,12 @@ const char *lq_binding_ends_id(const struct lq_binding *binding,
 enum lq_status lq_live_of(const struct lq_topology *plan,
                           struct lq_arena *arena, struct lq_live *out) LQ_CHECK;
 
+/*
+ * Adds the bindings of a plan's [bindings:NAME] that `live` is known to lack.
+ * Its arena notes a failure.
+ */
+void lq_live_add_sections(struct lq_live *live, const struct lq_topology *plan);
+
 /* Finds bindings in constant time. Set `live` and the arena of `ids`. */
 struct lq_binding_index {
     const struct lq_live *live;

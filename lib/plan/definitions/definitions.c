@@ -213,7 +213,8 @@ static struct lq_topology begin_plan(const struct lq_definitions_input *input,
     static const struct lq_topology no_entries;
     struct lq_topology plan = entries ? *entries : no_entries;
 
-    plan.entries = entries ? entries : &no_entries;
+    plan.entries = entries ? lq_v2_part(entries) : &no_entries;
+    plan.only_sections = false;
     plan.spared = input->spared;
     plan.skips_policies = input->skip_policies;
     return plan;
@@ -271,7 +272,7 @@ static struct vhost_part *part_of(struct vhost_parts *parts, const char *vhost,
         part->plan = begin_plan(parts->input, entries);
         part->plan.vhost = name;
         part->plan.listed = true;
-        part->plan.follows_url = part->plan.logical_count > 0;
+        part->plan.follows_url = part->plan.exchange_count > 0;
         part->objects.end = &part->objects.first;
         *parts->end = part;
         parts->end = &part->next;
@@ -336,7 +337,7 @@ static struct lq_topology *plan_each(const struct lq_definitions_input *input,
         .end = &parts.first};
 
     lq_map_init(&parts.by_name, diags->arena);
-    if (!objects->first || (entries && entries->logical_count > 0)) {
+    if (!objects->first || (entries && entries->exchange_count > 0)) {
         part_of(&parts, NULL, entries);
     }
     distribute(objects, &parts);

@@ -30,10 +30,10 @@ struct lq_definitions_input {
 
 /*
  * Reads and checks the files, and adds the objects of one virtual host, or of
- * each, to the plan of entries, which may be NULL. Ends of bindings that
- * neither has become external. Reports every problem. LQ_OK, LQ_INVALID or
- * LQ_NOMEM; `out` lives in the arena of `diags`, and is NULL if the files
- * have too many objects.
+ * each, to the plan of entries and sections, which may be NULL. Ends of
+ * bindings that neither has become external. Reports every problem. LQ_OK,
+ * LQ_INVALID or LQ_NOMEM; `out` lives in the arena of `diags`, and is NULL if
+ * the files have too many objects.
  */
 enum lq_status lq_definitions_plan(const struct lq_definitions_input *input,
                                    const struct lq_topology *entries,

@@ -1,4 +1,4 @@
-/* Joins the plan of entries and the objects of definitions files. */
+/* Joins a plan and the objects of definitions files, or of sections. */
 
 #include "plan/definitions/object.h"
 
@@ -19,7 +19,7 @@ struct object_merge {
     struct lq_map weights; /* struct lq_place, by lq_binding_ends_id() */
     struct lq_diags *diags;
     struct lq_arena *arena;
-    bool incomplete; /* as in struct lq_objects */
+    const struct lq_objects *objects;
 };
 
 /* Returns the item with that id, valid until the next is added, or NULL. */
@@ -150,6 +150,15 @@ static void add_exchange(struct object_merge *merge,
 
     if (earlier && earlier->ownership == LQ_EXTERNAL) {
         *earlier = *exchange;
+    } else if (earlier && earlier->logical && merge->objects->are_sections &&
+               exchange_difference(earlier, exchange, merge->arena)) {
+        lq_error(merge->diags, &object->place,
+                 "[exchange:%s] cannot be %s: %s at %s uses it, and the "
+                 "exchanges of an entry are direct; give the entry another "
+                 "exchange, and bind it to this one in [bindings:%s]",
+                 exchange->name, exchange->type,
+                 lq_entry_label(merge->arena, earlier->logical->entry),
+                 lq_place_text(merge->arena, earlier->place), earlier->group);
     } else if (earlier) {
         report_duplicate(merge, object,
                          exchange_difference(earlier, exchange, merge->arena),
@@ -205,10 +214,10 @@ static void require_end(struct object_merge *merge,
                              ? add(merge, LQ_OBJECT_EXCHANGE, name, &exchange)
                              : add(merge, LQ_OBJECT_QUEUE, name, &queue);
 
-    if (!defined && !merge->incomplete && !lq_predeclared_type(name) &&
+    if (!defined && !merge->objects->incomplete &&
+        !merge->objects->are_sections && !lq_predeclared_type(name) &&
         !lq_str_equal(name, "amq.rabbitmq.trace")) {
-        lq_warning(merge->diags, place,
-                   "%s '%s' is bound, but not defined: it " LQ_MUST_EXIST,
+        lq_warning(merge->diags, place, "%s '%s" LQ_NOT_DEFINED,
                    is_exchange ? "exchange" : "queue", name);
     }
 }
@@ -276,10 +285,8 @@ void lq_objects_merge(const struct lq_objects *objects, struct lq_diags *diags,
     static const size_t sizes[] = {
         sizeof(struct lq_exchange), sizeof(struct lq_queue),
         sizeof(struct lq_binding), sizeof(struct lq_policy)};
-    struct object_merge merge = {.diags = diags,
-                                 .arena = diags->arena,
-                                 .incomplete = objects->incomplete};
-    const struct lq_topology *const entries = out->entries;
+    struct object_merge merge = {
+        .diags = diags, .arena = diags->arena, .objects = objects};
     struct lq_array *const policies = &merge.lists[LQ_OBJECT_POLICY].items;
     static void (*const adders[])(struct object_merge *,
                                   const struct lq_object *) = {
@@ -290,18 +297,17 @@ void lq_objects_merge(const struct lq_objects *objects, struct lq_diags *diags,
         lq_map_init(&merge.lists[i].positions, merge.arena);
     }
     lq_map_init(&merge.weights, merge.arena);
-    for (size_t i = 0; i < entries->exchange_count; ++i) {
-        add(&merge, LQ_OBJECT_EXCHANGE, entries->exchanges[i].name,
-            &entries->exchanges[i]);
+    for (size_t i = 0; i < out->exchange_count; ++i) {
+        add(&merge, LQ_OBJECT_EXCHANGE, out->exchanges[i].name,
+            &out->exchanges[i]);
     }
-    for (size_t i = 0; i < entries->queue_count; ++i) {
-        add(&merge, LQ_OBJECT_QUEUE, entries->queues[i].name,
-            &entries->queues[i]);
+    for (size_t i = 0; i < out->queue_count; ++i) {
+        add(&merge, LQ_OBJECT_QUEUE, out->queues[i].name, &out->queues[i]);
     }
-    for (size_t i = 0; i < entries->binding_count; ++i) {
+    for (size_t i = 0; i < out->binding_count; ++i) {
         add(&merge, LQ_OBJECT_BINDING,
-            lq_planned_binding_id(&entries->bindings[i], merge.arena),
-            &entries->bindings[i]);
+            lq_planned_binding_id(&out->bindings[i], merge.arena),
+            &out->bindings[i]);
     }
     /* Kind by kind, since a file may list bindings before their ends. */
     for (unsigned kind = 0; kind < LQ_OBJECT_KINDS; ++kind) {

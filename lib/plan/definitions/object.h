@@ -46,6 +46,7 @@ struct lq_objects {
     struct lq_object **end; /* where the next one is linked */
     size_t count;           /* that were read */
     bool incomplete;        /* some could not be read */
+    bool are_sections;      /* of an INI file: see sections.h */
     bool has_parameters;
     bool records;               /* as in the input */
     const char *original_vhost; /* of the export of a single vhost, or NULL */
@@ -92,8 +93,9 @@ struct lq_place lq_object_place(const struct lq_object *object, const char *key,
                                 const struct lq_diags *diags);
 
 /*
- * merge.c: fills in the lists of `out` from its `entries` and the objects.
- * Reports duplicates that differ, and ends of bindings that are not defined.
+ * merge.c: adds the objects to the lists of `out`, which has no policy yet.
+ * Reports duplicates that differ. Warns of the ends of bindings that are not
+ * defined, unless the objects are sections.
  */
 void lq_objects_merge(const struct lq_objects *objects, struct lq_diags *diags,
                       struct lq_topology *out);

@@ -6,7 +6,9 @@
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "plan/entries/ini_lines.h"
+#include "plan/entries/ini_routes.h"
 #include "plan/entries/ini_texts.h"
+#include "plan/entries/list.h"
 #include "plan/entries/owner.h"
 #include "plan/entries/spelling.h"
 #include "plan/entries/value.h"
@@ -24,7 +26,8 @@ enum section {
     DEFAULTS,
     CHOSEN_DEFAULTS, /* [defaults:NAME] of the config's environment */
     OTHER_DEFAULTS,  /* ... of another one: checked, but not used */
-    QUEUE
+    QUEUE,
+    ROUTES /* [exchange:NAME] or [bindings:NAME] */
 };
 
 /* One INI file while it is read: headers and keys in, entries out. */
@@ -40,6 +43,7 @@ struct document {
     bool heard;           /* inih has found a key in the line */
     enum section section;
     size_t first_entry;                /* of this file, in the config */
+    size_t first_route_section;        /* likewise */
     struct lq_entry blank;             /* the schema's defaults */
     struct lq_entry defaults;          /* [defaults] */
     struct lq_entry chosen;            /* CHOSEN_DEFAULTS */
@@ -51,6 +55,8 @@ struct document {
     struct lq_keys broker_keys;
     struct lq_keys queue_keys;
     struct lq_keys retention_keys;
+    struct lq_keys exchange_keys;
+    struct lq_keys bindings_keys;
     struct lq_map ignored; /* transactional_inbox keys of the section */
     struct lq_ini_texts texts;
     size_t open_remarks; /* those from here on wait for their line */
@@ -74,6 +80,16 @@ static struct lq_entry *current_entry(struct document *document)
     return document->section == DEFAULTS ? &document->defaults : NULL;
 }
 
+/* The same for [exchange:NAME] and [bindings:NAME]. */
+static struct lq_route_section *current_routes(const struct document *document)
+{
+    const struct lq_array *const sections = &document->config->route_sections;
+
+    return document->section == ROUTES
+               ? lq_array_at(sections, sections->count - 1)
+               : NULL;
+}
+
 /* "[queue:orders] ", to begin a message. */
 static const char *label(struct document *document)
 {
@@ -86,6 +102,11 @@ static const char *label(struct document *document)
     }
     if (document->section == DEFAULTS) {
         return "[defaults] ";
+    }
+    if (document->section == ROUTES) {
+        return lq_format(
+            arena, "%s ",
+            lq_route_section_label(current_routes(document), arena));
     }
     if (entry && document->section != QUEUE) {
         return lq_format(arena, "[defaults:%s] ",
@@ -236,8 +257,7 @@ static const char *store(struct document *document, const struct lq_key *key,
 static bool may_have_quotes(const struct lq_key *key)
 {
     return lq_spelling_is_text(key) && key != lq_key_of(LQ_NAME) &&
-           key != &lq_keys[LQ_BROKER_KEY_retire] &&
-           key != &lq_keys[LQ_BROKER_KEY_forget];
+           !key->is_list;
 }
 
 /* The same for a text. If it has two readings, one valid reading is enough. */
@@ -270,23 +290,89 @@ static const char *store_text(struct document *document,
     return NULL;
 }
 
+/* Counts the exchanges and bindings that a line adds. */
+static void limit_routes(struct document *document, size_t added)
+{
+    document->config->route_object_count += added;
+    if (document->config->route_object_count > LQ_SECTION_OBJECTS_MAX) {
+        report(document, "exchanges and bindings must be at most %zu in all",
+               LQ_SECTION_OBJECTS_MAX);
+        document->stopped = true;
+    }
+}
+
+/* As store(), for [exchange:NAME] and [bindings:NAME]. */
+static const char *store_route(struct document *document,
+                               const struct lq_key *key, const char *text)
+{
+    struct lq_route_section *const section = current_routes(document);
+    const char *const fault = lq_route_store(section, key, text, document->rest,
+                                             document->diags->arena);
+
+    section->is_broken |= fault != NULL;
+    if (key->is_list && !fault) {
+        limit_routes(document, section->keys.count - 1);
+    }
+    return fault;
+}
+
+/*
+ * The line that a "lilyq:ignore" comment at the current key is about. In
+ * [exchange:NAME] and [bindings:NAME], a comment holds for the whole section.
+ */
+static unsigned subject_line(const struct document *document)
+{
+    return document->section == ROUTES && document->line.text[0] != '['
+               ? current_routes(document)->place.line
+               : document->line.number;
+}
+
+/* Where the section notes the line of a key. */
+static unsigned *line_of(struct document *document, const struct lq_key *key)
+{
+    if (document->section == ROUTES) {
+        return &current_routes(document)->lines[key - lq_route_key_of(0)];
+    }
+    return document->section == BROKER
+               ? &document->broker->lines[key - lq_keys]
+               : &current_entry(document)->lines[key->field];
+}
+
+/* Notes that a line with an error means to set a key, so it is not missing. */
+static void spoil(struct document *document, const struct lq_key *key)
+{
+    if (document->section == ROUTES) {
+        current_routes(document)->is_meant[key - lq_route_key_of(0)] = true;
+    } else if (current_entry(document)) {
+        lq_fill_spoil(current_entry(document), key->field);
+    }
+}
+
 static void set(struct document *document, const struct lq_key *key,
                 const char *text)
 {
     struct lq_arena *const arena = document->diags->arena;
-    unsigned *const line = document->section == BROKER
-                               ? &document->broker->lines[key - lq_keys]
-                               : &current_entry(document)->lines[key->field];
+    unsigned *const line = line_of(document, key);
     const char *const comment = lq_spelling_comment(key, text);
+    const char *fault = NULL;
 
     if (*line) {
         report(document, "'%s' is already set at line %u", key->name, *line);
         return;
     }
     *line = document->line.number;
-    const char *const fault = may_have_quotes(key) && *text
-                                  ? store_text(document, key, text)
-                                  : store(document, key, text);
+    if (key->is_list) {
+        const struct lq_slice list = lq_list_text(document->rest);
+
+        text = lq_strndup(arena, list.text, list.length);
+    }
+    if (document->section == ROUTES) {
+        fault = store_route(document, key, text);
+    } else if (may_have_quotes(key) && *text) {
+        fault = store_text(document, key, text);
+    } else {
+        fault = store(document, key, text);
+    }
     if (fault) {
         report(document, "%s", fault);
     } else if (comment) {
@@ -298,7 +384,7 @@ static void set(struct document *document, const struct lq_key *key,
 
         /* keeps a "# lilyq:ignore" that follows a number or a fixed word */
         if (remark) {
-            remark->line = tail.number;
+            remark->line = subject_line(document);
             document->open_remarks = document->config->remarks.count;
         }
     }
@@ -326,6 +412,28 @@ static void begin_queue(struct document *document, const struct lq_slice *name)
     }
 }
 
+static void begin_routes(struct document *document, enum lq_section kind,
+                         const struct lq_slice *name)
+{
+    struct lq_arena *const arena = document->diags->arena;
+    struct lq_route_section *const section = lq_array_add(
+        &document->config->route_sections,
+        &(struct lq_route_section){
+            .kind = kind,
+            .name = lq_strndup(arena, name->text, name->length),
+            .place = {.file = document->file, .line = document->line.number}},
+        arena);
+
+    document->section = section ? ROUTES : SKIPPED;
+    const char *const fault =
+        section ? lq_route_name_fault(section, arena) : NULL;
+    if (fault) {
+        section->is_broken = true;
+        report(document, "%s", fault);
+    }
+    limit_routes(document, 1);
+}
+
 /* Reports an unknown section, and treats it as the one that is likely meant. */
 static void begin_unknown(struct document *document,
                           const struct lq_header *header)
@@ -341,7 +449,8 @@ static void begin_unknown(struct document *document,
     if (!meant) {
         report(document,
                "unknown section '%s'; it must be 'broker', 'broker:NAME', "
-               "'defaults', 'defaults:NAME' or 'queue:NAME'",
+               "'defaults', 'defaults:NAME', 'queue:NAME', 'exchange:NAME' or "
+               "'bindings:NAME'",
                title);
         return;
     }
@@ -387,6 +496,12 @@ static void take_header(struct document *document)
     case LQ_HEADER_QUEUE:
         begin_queue(document, &header.name);
         break;
+    case LQ_HEADER_EXCHANGE:
+        begin_routes(document, LQ_SECTION_EXCHANGE, &header.name);
+        break;
+    case LQ_HEADER_BINDINGS:
+        begin_routes(document, LQ_SECTION_BINDINGS, &header.name);
+        break;
     case LQ_HEADER_UNKNOWN:
         document->section = SKIPPED;
         if (header.closed) {
@@ -424,15 +539,25 @@ static void ignore(struct document *document, const char *name)
     }
 }
 
+/* The rows of the current section. */
+static const struct lq_keys *keys_of(const struct document *document)
+{
+    if (document->section == ROUTES) {
+        return current_routes(document)->kind == LQ_SECTION_EXCHANGE
+                   ? &document->exchange_keys
+                   : &document->bindings_keys;
+    }
+    return document->section == BROKER ? &document->broker_keys
+                                       : &document->queue_keys;
+}
+
 /* The row that the section has under this name, or NULL. */
 static const struct lq_key *find_key(const struct document *document,
                                      const char *name)
 {
     char buffer[LQ_SPELLING_SIZE];
     const struct lq_key *const key =
-        lq_keys_get(document->section == BROKER ? &document->broker_keys
-                                                : &document->queue_keys,
-                    lq_spelling_key(name, buffer));
+        lq_keys_get(keys_of(document), lq_spelling_key(name, buffer));
 
     /* a queue's name stands in the header */
     return key == lq_key_of(LQ_NAME) ? NULL : key;
@@ -444,8 +569,8 @@ static const struct lq_key *find_meant(const struct document *document,
 {
     const struct lq_key *key = NULL;
 
-    if (document->section == BROKER) {
-        return lq_keys_suggest(&document->broker_keys, name);
+    if (document->section == BROKER || document->section == ROUTES) {
+        return lq_keys_suggest(keys_of(document), name);
     }
     key = lq_keys_suggest(&document->queue_keys, name);
     if (!key) {
@@ -468,8 +593,25 @@ static const char *why_misplaced(const struct document *document,
                      "'password_file'"
                    : NULL;
     }
-    if (lq_str_equal(name, "name")) {
+    if (document->section == ROUTES) {
+        static const char *const members[] = {"arguments", "durable",
+                                              "auto_delete", "internal"};
+
+        if (lq_has_prefix(name, "x-") ||
+            lq_word_index(name, members, LQ_COUNT_OF(members)) <
+                LQ_COUNT_OF(members)) {
+            return "is not a key here: an exchange is durable and plain, and "
+                   "other settings need a definitions file";
+        }
+        if (!lq_str_equal(name, "name") && !find_meant(document, name) &&
+            lq_keys_get(&document->queue_keys, name)) {
+            return "belongs in [defaults] or [queue:NAME]";
+        }
+    } else if (lq_str_equal(name, "name")) {
         return "must be in the header: [queue:NAME]";
+    }
+    if (lq_str_equal(name, "routing_keys")) {
+        return "belongs in [bindings:NAME]; an entry has one 'routing_key'";
     }
     return lq_keys_get(&document->broker_keys, name) ? "belongs in [broker]"
                                                      : NULL;
@@ -505,10 +647,10 @@ static void report_unknown(struct document *document, const char *name)
         report(document, "'%s' %s", name, why);
         return;
     }
-    if (document->section != BROKER && lq_str_equal(name, inbox)) {
+    if (current_entry(document) && lq_str_equal(name, inbox)) {
         meant = "transactional_inbox.KEY";
-    } else if (document->section != BROKER && key) {
-        lq_fill_spoil(current_entry(document), key->field);
+    } else if (key) {
+        spoil(document, key);
     }
     if (meant) {
         report(document, "unknown key '%s'; %s", name,
@@ -535,7 +677,7 @@ static void take_key(struct document *document, const char *name,
                "'%s' must be below a section header: [broker], [defaults] or "
                "[queue:NAME]",
                quotable(document, name));
-    } else if (document->section != BROKER && is_inbox(name)) {
+    } else if (current_entry(document) && is_inbox(name)) {
         ignore(document, name);
     } else if ((key = find_key(document, name))) {
         set(document, key, value);
@@ -549,9 +691,7 @@ static void take_key(struct document *document, const char *name,
 /* A line that cannot be read: the field that it means to set is not missing. */
 static void take_unreadable(struct document *document, const char *why)
 {
-    struct lq_entry *const entry = current_entry(document);
     const struct lq_line *const line = &document->line;
-    const struct lq_key *key = NULL;
     size_t length = 0;
 
     if (line->length > 0 && line->text[0] == '[') {
@@ -564,11 +704,10 @@ static void take_unreadable(struct document *document, const char *why)
         ++length;
     }
     length = lq_trimmed(line->text, length).length;
-    key = entry ? find_key(document, lq_strndup(document->diags->arena,
-                                                line->text, length))
-                : NULL;
+    const struct lq_key *const key = find_key(
+        document, lq_strndup(document->diags->arena, line->text, length));
     if (key) {
-        lq_fill_spoil(entry, key->field);
+        spoil(document, key);
     }
     report(document, "%s", why);
 }
@@ -614,7 +753,7 @@ static void take_remark(struct document *document)
         struct lq_remark *const remark =
             (struct lq_remark *)remarks->items + document->open_remarks;
 
-        remark->line = line->number;
+        remark->line = subject_line(document);
         remark->for_file = lq_header_kind_of(line) == LQ_HEADER_DEFAULTS;
     }
 }
@@ -694,6 +833,7 @@ static void take_pair(struct document *document)
 static size_t count_sections(const struct document *document)
 {
     return document->config->entries.count +
+           document->config->route_sections.count +
            document->config->environment_count + document->repeated;
 }
 
@@ -793,6 +933,8 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
                                 .diags = diags,
                                 .file = file,
                                 .first_entry = config->entries.count,
+                                .first_route_section =
+                                    config->route_sections.count,
                                 .open_remarks = config->remarks.count};
 
     document.texts =
@@ -808,6 +950,8 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
     lq_keys_init(&document.queue_keys, LQ_SECTION_QUEUE, "", arena);
     lq_keys_init(&document.retention_keys, LQ_SECTION_QUEUE, "retention.",
                  arena);
+    lq_keys_init(&document.exchange_keys, LQ_SECTION_EXCHANGE, "", arena);
+    lq_keys_init(&document.bindings_keys, LQ_SECTION_BINDINGS, "", arena);
     while (!arena->failed && !document.stopped &&
            lq_lines_next(&document.lines, &document.line)) {
         const size_t remarks = document.open_remarks;
@@ -825,6 +969,11 @@ void lq_ini_load(struct lq_config *config, const char *file, const char *text,
     if (document.stopped) {
         /* what the entries lack may be in the part that was not read */
         config->entries.count = document.first_entry;
+        config->route_sections.count = document.first_route_section;
+    }
+    for (size_t i = document.first_route_section;
+         i < config->route_sections.count; ++i) {
+        lq_route_require(lq_array_at(&config->route_sections, i), diags);
     }
     config->environment_fields |= document.other_fields | document.chosen.given;
     complete_entries(&document);

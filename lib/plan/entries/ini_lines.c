@@ -189,6 +189,10 @@ void lq_header_read(const struct lq_line *line, struct lq_header *out)
         out->kind = LQ_HEADER_DEFAULTS;
     } else if (take_name(out, "queue:")) {
         out->kind = LQ_HEADER_QUEUE;
+    } else if (take_name(out, "exchange:")) {
+        out->kind = LQ_HEADER_EXCHANGE;
+    } else if (take_name(out, "bindings:")) {
+        out->kind = LQ_HEADER_BINDINGS;
     }
 }
 
@@ -240,13 +244,17 @@ static const char *take_word(struct lq_slice *slice, struct lq_arena *arena)
 const char *lq_header_suggest(const struct lq_header *header,
                               struct lq_arena *arena)
 {
-    static const char *const words[] = {"broker", "defaults", "queue"};
+    enum { FIRST_WITH_NAME = 2 };
+    static const char *const words[] = {"broker", "defaults", "queue",
+                                        "exchange", "bindings"};
     struct lq_slice rest = strip(header->title);
     const char *const word = take_word(&rest, arena);
     const char *const near = lq_suggest(word, words, LQ_COUNT_OF(words));
 
     rest = strip(rest);
-    if (!near || (!lq_str_equal(near, "queue") && rest.length == 0)) {
+    if (!near ||
+        (rest.length == 0 &&
+         lq_word_index(near, words, FIRST_WITH_NAME) < FIRST_WITH_NAME)) {
         return near;
     }
     return lq_format(arena, "%s:%s", near,
@@ -259,17 +267,12 @@ bool lq_line_is_comment(const struct lq_line *line)
     return line->length > 0 && lq_is_comment_mark(line->text[0]);
 }
 
-/*
- * Whether a comment begins at an offset after a blank, whatever the key. Unless
- * a directive follows a '#', the key decides; see entries/spelling.h.
- */
-static bool ends_value(const struct lq_line *line, size_t at)
+bool lq_ends_value(struct lq_slice rest)
 {
-    if (line->text[at] != '#') {
-        return line->text[at] == ';';
+    if (*rest.text != '#') {
+        return *rest.text == ';';
     }
-    struct lq_slice comment =
-        lq_trimmed(line->text + at + 1, line->length - at - 1);
+    struct lq_slice comment = lq_trimmed(rest.text + 1, rest.length - 1);
 
     return lq_cut_prefix(&comment, "lilyq:");
 }
@@ -288,7 +291,8 @@ static size_t find_comment(const struct lq_line *line)
         at = end < line->length ? end + 1 : end;
     }
     while (at < line->length &&
-           !(blank && (is_key ? ends_value(line, at)
+           !(blank && (is_key ? lq_ends_value((struct lq_slice){
+                                    line->text + at, line->length - at})
                               : lq_is_comment_mark(line->text[at])))) {
         blank = lq_is_blank(line->text[at++]);
     }

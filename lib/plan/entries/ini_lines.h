@@ -55,6 +55,8 @@ enum lq_header_kind {
     LQ_HEADER_BROKER,
     LQ_HEADER_DEFAULTS,
     LQ_HEADER_QUEUE,
+    LQ_HEADER_EXCHANGE,
+    LQ_HEADER_BINDINGS,
     LQ_HEADER_UNKNOWN
 };
 
@@ -92,13 +94,21 @@ enum lq_header_kind lq_header_kind_of(const struct lq_line *line);
 
 /*
  * The title that an unknown one is likely to mean: "broker", "broker:...",
- * "defaults", "defaults:...", "queue:..."; NULL when none is near.
+ * "defaults", "defaults:...", "queue:...", "exchange:...", "bindings:...";
+ * NULL when none is near.
  */
 const char *lq_header_suggest(const struct lq_header *header,
                               struct lq_arena *arena);
 
 /* Whether a comment is all that a line has. */
 bool lq_line_is_comment(const struct lq_line *line);
+
+/*
+ * Whether the rest of a line, which follows a blank and is not empty, is a
+ * comment whatever the key. Unless a directive follows a '#', the key decides;
+ * see entries/spelling.h.
+ */
+bool lq_ends_value(struct lq_slice rest);
 
 /* How many bytes come before the comment and the blanks in front of it. */
 size_t lq_line_content(const struct lq_line *line);

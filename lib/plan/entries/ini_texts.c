@@ -111,7 +111,7 @@ static struct candidates find_candidates(const struct lq_ini_texts *texts,
         memcpy(&name, (const char *)entry + key->offset, sizeof(name));
         if (text_at(texts, entry->lines[field])) {
             ++found.texts;
-        } else if (name && lq_find_notation(key, name, false, arena)) {
+        } else if (name && lq_find_notation(key, name, false, NULL, arena)) {
             found.has_odd_name = true;
         }
     }
@@ -189,7 +189,7 @@ static void settle_entry(const struct lq_ini_texts *texts,
         if (is_plain_valid &&
             ((is_unclear && !on_line) ||
              (is_literal && lq_find_notation(text->key, text->plain,
-                                             text->is_quoted, arena)))) {
+                                             text->is_quoted, NULL, arena)))) {
             warn_of_readings(texts, text, is_literal, diags);
         }
     }

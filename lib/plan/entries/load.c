@@ -19,6 +19,8 @@ void lq_config_init(struct lq_config *config)
     *config = (struct lq_config){
         .entries.item_size = sizeof(struct lq_entry),
         .unread_entries.item_size = sizeof(struct lq_entry),
+        .route_sections.item_size = sizeof(struct lq_route_section),
+        .unread_route_sections.item_size = sizeof(struct lq_route_section),
         .former_dlqs.item_size = sizeof(const char *),
         .definitions.item_size = sizeof(struct lq_json_source),
         .unclear_texts.item_size = sizeof(struct lq_diag),
@@ -258,7 +260,9 @@ enum lq_status lq_load_text(struct lq_config *config,
         all.environment = config->environment;
         all.environment_count = config->environment_count;
         all.entries = config->unread_entries;
+        all.route_sections = config->unread_route_sections;
         load_entries(&all, file, &decoded, diags);
+        config->unread_route_sections = all.route_sections;
         config->unread_entries = all.entries;
         config->broker = all.broker;
         config->environment_count = all.environment_count;

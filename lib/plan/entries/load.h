@@ -20,8 +20,11 @@ struct lq_config {
     struct lq_buffer entry_files;
     struct lq_array definitions; /* struct lq_json_source, not parsed yet */
     struct lq_array entries;     /* struct lq_entry, in input order */
-    /* The same of files that are loaded as LILYQ_INPUT_BROKERS. */
+    struct lq_array route_sections; /* struct lq_route_section, likewise */
+    size_t route_object_count;      /* of their exchanges and bindings */
+    /* The same two of files that are loaded as LILYQ_INPUT_BROKERS. */
     struct lq_array unread_entries;
+    struct lq_array unread_route_sections;
     struct lq_array remarks;          /* struct lq_remark, likewise */
     struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */
     struct lq_broker_settings broker; /* [broker], then the environments */

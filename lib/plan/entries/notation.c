@@ -39,7 +39,7 @@ static uint32_t find_invisible(const char *text)
     return 0;
 }
 
-static bool has_wildcard(const char *key)
+bool lq_has_wildcard(const char *key)
 {
     return strchr(key, '*') || lq_str_equal(key, "#") ||
            lq_has_prefix(key, "#.") || strstr(key, ".#.") ||
@@ -73,8 +73,66 @@ static const char *find_comment(const char *text)
                              : NULL;
 }
 
+/* The keys in a text that is_list(), as 'routing_keys' takes them. */
+static const char *as_routing_keys(const char *text, struct lq_arena *arena)
+{
+    const char *keys = "";
+
+    while (text) {
+        keys = lq_joined(arena, keys, ", ",
+                         lq_next_part(&text, " ,|[]\"'", arena));
+    }
+    return keys;
+}
+
+/* Shows the sections that bind an entry, or any entry, with `keys`. */
+static const char *advise_on_keys(const char *keys,
+                                  const struct lq_entry *entry,
+                                  struct lq_arena *arena)
+{
+    const struct lq_entry shown = {.name = entry ? entry->name : "NAME",
+                                   .exchange_name = entry ? entry->exchange_name
+                                                          : "EXCHANGE",
+                                   .routing_key = keys};
+
+    if (strpbrk(keys, "*#")) {
+        return lq_advise_sections(&shown, "topic", arena);
+    }
+    return lq_shown(arena,
+                    lq_format(arena,
+                              "keep one key here, and add to lilyq.ini: "
+                              "'[bindings:%s]' with 'exchange_name = %s' and "
+                              "'routing_keys = %s'",
+                              shown.name, shown.exchange_name, keys));
+}
+
+/* What to say after a text that is_list(). */
+static const char *advise_on_list(const struct lq_key *key, const char *text,
+                                  const struct lq_entry *entry,
+                                  struct lq_arena *arena)
+{
+    if (key == lq_key_of(LQ_ROUTING_KEY)) {
+        return lq_format(
+            arena, ": this is one key, not a list; %s",
+            advise_on_keys(as_routing_keys(text, arena), entry, arena));
+    }
+    if (key->is_list && key->section == LQ_SECTION_BINDINGS) {
+        return ": this is one key, not a list; write each key by itself, "
+               "between commas";
+    }
+    if (key == lq_key_of(LQ_NAME)) {
+        return ": this is one name, not a list; write an entry for each";
+    }
+    return key == lq_key_of(LQ_EXCHANGE_NAME) ||
+                   key->section == LQ_SECTION_BINDINGS
+               ? ": this is one name, not a list; write one of them, and a "
+                 "[bindings:NAME] for each further exchange"
+               : ": this is one name, not a list; write one of them";
+}
+
 const char *lq_find_notation(const struct lq_key *key, const char *text,
-                             bool was_quoted, struct lq_arena *arena)
+                             bool was_quoted, const struct lq_entry *entry,
+                             struct lq_arena *arena)
 {
     const bool is_setting = key->section == LQ_SECTION_BROKER;
     const bool is_binding_key = key == lq_key_of(LQ_ROUTING_KEY) ||
@@ -103,12 +161,13 @@ const char *lq_find_notation(const struct lq_key *key, const char *text,
                                       "file before lilyq reads it");
     }
     if (is_list(text)) {
-        return is_setting ? ": this is one name, not a list; write one of them"
-                          : ": this is one name, not a list; write an entry "
-                            "for each";
+        return advise_on_list(key, text, entry, arena);
     }
-    return is_binding_key && has_wildcard(text)
-               ? ": a direct exchange has no wildcards; write an entry for "
-                 "each exact key, or use a definitions file"
-               : NULL;
+    if (!is_binding_key || !lq_has_wildcard(text)) {
+        return NULL;
+    }
+    return lq_format(arena, ": a direct exchange has no wildcards; %s",
+                     key == lq_key_of(LQ_ROUTING_KEY)
+                         ? advise_on_keys(text, entry, arena)
+                         : "write an exact key");
 }

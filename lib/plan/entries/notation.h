@@ -6,9 +6,14 @@
 
 /*
  * What to say after a name that is probably not meant literally, or NULL. Marks
- * of comments are meant in a name that `was_quoted`.
+ * of comments are meant in a name that `was_quoted`. `entry` has the name, and
+ * gives the advice its names; it may be NULL.
  */
 const char *lq_find_notation(const struct lq_key *key, const char *text,
-                             bool was_quoted, struct lq_arena *arena);
+                             bool was_quoted, const struct lq_entry *entry,
+                             struct lq_arena *arena);
+
+/* Whether a routing key looks like a pattern for a topic exchange. */
+bool lq_has_wildcard(const char *key);
 
 #endif

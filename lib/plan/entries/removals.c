@@ -4,9 +4,8 @@
 #include "core/json/scan.h"
 #include "core/json/stream.h"
 #include "core/json/value.h"
-#include "core/model/names.h"
 #include "plan/entries/deployment.h"
-#include "plan/entries/ini_lines.h"
+#include "plan/entries/list.h"
 #include "plan/entries/owner.h"
 
 #include <string.h>
@@ -92,49 +91,32 @@ void lq_removals_read_json(const struct lq_json_source *source,
     }
 }
 
-/*
- * Reads a key of [broker]: names between commas, or else JSON strings. A name
- * with a blank needs the latter, since it may well be meant as two.
- */
+/* Reads a key of [broker]. */
 static void read_key(const struct lq_broker_settings *broker,
                      enum lq_removal_kind kind, struct lq_diags *diags,
                      struct lq_array *out)
 {
-    struct lq_arena *const arena = diags->arena;
     const enum lq_broker_key row = lq_removal_row(kind);
-    const char *rest = kind == LQ_RETIRE ? broker->retire : broker->forget;
-    struct lq_removal removal = {
+    const char *const text =
+        kind == LQ_RETIRE ? broker->retire : broker->forget;
+    const struct lq_removal removal = {
         .kind = kind,
         .key = lq_keys[row].name,
         .place = {.file = broker->place.file, .line = broker->lines[row]}};
 
-    if (!rest) {
+    if (!text) {
         return;
     }
-    const char *const array =
-        *rest == '[' ? rest : lq_format(arena, "[%s]", rest);
-    const json_t *const quoted =
-        strchr("[\"", *rest)
-            ? lq_json_try(array, strlen(array), LQ_JSON_EXACT, arena)
-            : NULL;
-    for (size_t i = 0; i < json_array_size(quoted); ++i) {
-        add_value(removal, json_array_get(quoted, i), diags, out);
+    const json_t *const names = lq_list_read(text, diags->arena);
+    if (!names) {
+        lq_error(diags, &removal.place,
+                 "%s '%s' must be names between commas, as in: mail, "
+                 "news; or all in double quotes, as in: \"my mail\", "
+                 "\"news\"",
+                 lq_broker_label(diags->arena, broker), removal.key);
     }
-    while (!quoted && rest && *rest) {
-        const char *const part = lq_next_part(&rest, ",", arena);
-        const struct lq_slice name = lq_trimmed(part, strlen(part));
-
-        removal.name = lq_strndup(arena, name.text, name.length);
-        if (lq_identity_check(name.text, name.length) != LQ_IDENTITY_OK ||
-            strpbrk(removal.name, " \"';") || strchr("[$", *removal.name)) {
-            lq_error(diags, &removal.place,
-                     "%s '%s' must be names between commas, as in: mail, "
-                     "news; or all in double quotes, as in: \"my mail\", "
-                     "\"news\"",
-                     lq_broker_label(arena, broker), removal.key);
-            return;
-        }
-        lq_array_add(out, &removal, arena);
+    for (size_t i = 0; i < json_array_size(names); ++i) {
+        add_value(removal, json_array_get(names, i), diags, out);
     }
 }
 

@@ -85,7 +85,7 @@ static const char *advise_syntax(const struct toml_reader *reader,
             section = lq_header_kind_of(&line);
         }
     }
-    return section == LQ_HEADER_BROKER || section == LQ_HEADER_DEFAULTS
+    return section != LQ_HEADER_UNKNOWN && section != LQ_HEADER_QUEUE
                ? "; this section belongs in " LQ_INI_BESIDE
                : "";
 }

@@ -360,6 +360,13 @@ bool lq_fill_set(struct lq_entry *entry, const struct lq_key *key,
 
     entry->given |= bit;
     entry->broken = good ? entry->broken & ~bit : entry->broken | bit;
+    if (!good && key->field == LQ_EXCHANGE_KIND) {
+        struct lq_key any_type = *key;
+
+        /* lq_fill_require() reports these types, with the entry's names */
+        any_type.choices = lq_section_exchange_types;
+        return lq_value_store(&any_type, value, arena, entry);
+    }
     if (good && key->unit == LQ_UNIT_BYTES &&
         strpbrk(canonical(key, value, buffer).text, LETTERS)) {
         entry->with_unit |= bit;
@@ -452,6 +459,14 @@ void lq_fill_spoil_retention(struct lq_entry *entry)
 
 void lq_fill_require(struct lq_entry *entry, struct lq_diags *diags)
 {
+    if (entry->exchange_kind != 0) {
+        const char *const type =
+            lq_section_exchange_types[entry->exchange_kind];
+
+        lq_entry_error(diags, entry, LQ_EXCHANGE_KIND,
+                       "'exchange_kind' must be 'direct', not '%s'; %s", type,
+                       lq_advise_sections(entry, type, diags->arena));
+    }
     for (enum lq_entry_field field = 0; field < LQ_FIELD_COUNT; ++field) {
 
         if (field == RETENTION_FIRST && lacks_all_retention(entry)) {

@@ -75,6 +75,8 @@ void lq_fill_defaults(struct lq_entry *out, struct lq_arena *arena);
 /*
  * Sets a field that the input gives. False leaves it broken, for the caller to
  * report with lq_value_fault(); a broken name is kept, printable, for messages.
+ * An exchange_kind of topic or fanout is broken too, but is kept as an index of
+ * lq_section_exchange_types, and left to lq_fill_require().
  */
 bool lq_fill_set(struct lq_entry *entry, const struct lq_key *key,
                  const struct lq_value *value, struct lq_arena *arena) LQ_CHECK;
@@ -94,7 +96,10 @@ void lq_fill_inherit(struct lq_entry *entry, const struct lq_entry *defaults);
 /* The bits of the required fields that are neither given nor broken. */
 uint64_t lq_fill_missing(const struct lq_entry *entry);
 
-/* Reports every required field that is neither given nor broken. */
+/*
+ * Reports every required field that is neither given nor broken, and an
+ * exchange_kind of topic or fanout.
+ */
 void lq_fill_require(struct lq_entry *entry, struct lq_diags *diags);
 
 #endif

@@ -31,6 +31,12 @@ static bool is_declared(const struct collector *collector,
     return ownership == LQ_FRAMEWORK_MANAGED;
 }
 
+/* Whether an [exchange:NAME] declares it. */
+static bool is_of_section(const struct lq_exchange *exchange)
+{
+    return !exchange->logical && exchange->ownership != LQ_EXTERNAL;
+}
+
 static void add(struct collector *collector, enum lq_access access,
                 const char *name)
 {
@@ -150,12 +156,20 @@ enum lq_status lq_grants_collect(const struct lq_topology *topology,
     const bool declares = role == LILYQ_DEPLOYER || role == LILYQ_CONSUMER;
     struct collector collector = {.arena = arena, .grants = out, .role = role};
 
+    /* a consumer declares v2, and knows nothing of sections */
+    topology = role == LILYQ_CONSUMER ? lq_v2_part(topology) : topology;
     lq_map_init(&collector.names, arena);
     for (size_t i = 0; i < LQ_ACCESS_COUNT; ++i) {
         lq_array_init(&out->names[i], sizeof(const char *));
     }
     for (size_t i = 0; i < topology->logical_count; ++i) {
         add_traffic(&collector, &topology->logicals[i], role);
+    }
+    for (size_t i = 0; role == LILYQ_PUBLISHER && i < topology->exchange_count;
+         ++i) {
+        if (is_of_section(&topology->exchanges[i])) {
+            add(&collector, LQ_WRITE, topology->exchanges[i].name);
+        }
     }
     if (role == LILYQ_DEPLOYER) {
         add_list(&collector, list_of(topology, arena));
@@ -265,6 +279,16 @@ static struct lq_pattern find_pattern(const struct lq_array *names,
                : plain;
 }
 
+/* Sets the pattern of one permission; `worst` keeps the greatest sizes. */
+static void set_pattern(struct lq_permissions *out, enum lq_access access,
+                        struct lq_pattern pattern, struct lq_pattern *worst)
+{
+    out->patterns[access] = pattern.text;
+    worst->length = lq_max(worst->length, pattern.length);
+    worst->compiled_bytes =
+        lq_max(worst->compiled_bytes, pattern.compiled_bytes);
+}
+
 /* What may follow an entry's name, in this plan or a former one. */
 #define QUEUE_SUFFIXES                                                         \
     "(\\.retry\\.(v1|v2\\.[0-9]+ms)|\\.dlq\\.v[12])?(\\.lilyq-migrate)?"
@@ -288,10 +312,37 @@ static void add_alternative(struct lq_pattern *all,
     }
 }
 
+/* Returns `pattern` with what the objects of sections need of one permission.
+ */
+static struct lq_pattern with_sections(struct lq_pattern pattern,
+                                       const struct lq_topology *topology,
+                                       enum lq_access access,
+                                       struct lq_arena *arena)
+{
+    struct lq_array names = {.item_size = sizeof(const char *)};
+
+    for (size_t i = 0; i < topology->exchange_count; ++i) {
+        if (is_of_section(&topology->exchanges[i])) {
+            lq_array_add(&names, &topology->exchanges[i].name, arena);
+        }
+    }
+    for (size_t i = 0; i < topology->binding_count; ++i) {
+        const struct lq_binding *const at = &topology->bindings[i];
+
+        if (at->in_section && access != LQ_CONFIGURE) {
+            lq_array_add(&names,
+                         access == LQ_READ ? &at->source : &at->destination,
+                         arena);
+        }
+    }
+    add_alternative(&pattern, &names, "", arena);
+    return pattern;
+}
+
 /*
  * A migration declares, binds, empties and deletes queues of former plans too,
  * whose delays are unknown: the role has all three permissions on every name
- * that a managed entry can derive.
+ * that a managed entry can derive. It may only read another team's exchange.
  */
 static enum lq_status build_migrator(const struct lq_topology *topology,
                                      struct lq_diags *diags,
@@ -329,12 +380,15 @@ static enum lq_status build_migrator(const struct lq_topology *topology,
     }
     add_alternative(&pattern, &queues, QUEUE_SUFFIXES, arena);
     add_alternative(&pattern, &exchanges, EXCHANGE_SUFFIXES, arena);
-    *out = (struct lq_permissions){{pattern.text, pattern.text, pattern.text}};
+    struct lq_pattern worst = {0};
+    for (enum lq_access access = 0; access < LQ_ACCESS_COUNT; ++access) {
+        set_pattern(out, access,
+                    with_sections(pattern, topology, access, arena), &worst);
+    }
     if (status == LQ_OK) {
         status = check_names(&declared, diags);
     }
-    return status == LQ_OK ? check_size(&pattern, LILYQ_MIGRATOR, diags)
-                           : status;
+    return status == LQ_OK ? check_size(&worst, LILYQ_MIGRATOR, diags) : status;
 }
 
 static enum lq_status build_exact(const struct lq_topology *topology,
@@ -350,13 +404,8 @@ static enum lq_status build_exact(const struct lq_topology *topology,
         status = check_names(&grants, diags);
     }
     for (unsigned i = 0; i < LQ_ACCESS_COUNT && status == LQ_OK; ++i) {
-        const struct lq_pattern pattern =
-            find_pattern(&grants.names[i], diags->arena);
-
-        out->patterns[i] = pattern.text;
-        worst.length = lq_max(worst.length, pattern.length);
-        worst.compiled_bytes =
-            lq_max(worst.compiled_bytes, pattern.compiled_bytes);
+        set_pattern(out, i, find_pattern(&grants.names[i], diags->arena),
+                    &worst);
     }
     return status == LQ_OK ? check_size(&worst, role, diags) : status;
 }

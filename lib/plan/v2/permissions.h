@@ -42,7 +42,8 @@ struct lq_permissions {
 };
 
 /*
- * The least that lets a user in that role do its work. LQ_OK, with a warning in
+ * The least that lets a user in that role do its work on a topology of entries
+ * and sections. LQ_OK, with a warning in
  * `diags` if only some brokers take so long a pattern. LQ_NOMEM, or LQ_INVALID
  * with an error: no broker takes it, or a name has another meaning there.
  */

@@ -483,28 +483,59 @@ static void expect_all_parts(struct plan_reader *reader, const json_t *document)
     }
 }
 
-enum lq_status lq_plan_read(const struct lq_saved_plan *saved,
-                            struct lq_diags *diags, struct lq_diags *warnings,
-                            const struct lq_topology **out)
+/* Reads the plan that a document has, but does not verify it. */
+static struct plan_reader read_plan(const struct lq_saved_plan *saved,
+                                    struct lq_diags *diags,
+                                    struct lq_diags *warnings)
 {
     struct lq_arena *const arena = diags->arena;
     struct plan_reader reader = {.check = {.diags = diags,
                                            .file = saved->file,
                                            .document = saved->document},
                                  .plan = lq_alloc(arena, sizeof(*reader.plan)),
+                                 .logicals.arena = arena,
+                                 .exchanges.arena = arena,
+                                 .queues.arena = arena,
                                  .warnings = warnings};
 
-    if (!reader.plan) {
-        return LQ_NOMEM;
+    if (reader.plan) {
+        read_document(&reader, saved->document);
+        expect_all_parts(&reader, saved->document);
     }
-    lq_map_init(&reader.logicals, arena);
-    lq_map_init(&reader.exchanges, arena);
-    lq_map_init(&reader.queues, arena);
-    read_document(&reader, saved->document);
-    expect_all_parts(&reader, saved->document);
+    return reader;
+}
+
+enum lq_status lq_plan_read(const struct lq_saved_plan *saved,
+                            struct lq_diags *diags, struct lq_diags *warnings,
+                            const struct lq_topology **out)
+{
+    struct plan_reader reader = read_plan(saved, diags, warnings);
+
     if (lq_check_ok(&reader.check)) {
         lq_plan_verify(&reader.check, saved, reader.plan, warnings);
     }
+    *out = lq_check_ok(&reader.check) ? reader.plan : NULL;
+    return lq_check_status(&reader.check);
+}
+
+enum lq_status lq_plan_read_entries(const struct lq_saved_plan *saved,
+                                    struct lq_diags *diags,
+                                    const struct lq_topology **out)
+{
+    static const char *const lists[] = {"exchanges", "bindings"};
+
+    for (size_t i = 0; i < LQ_COUNT_OF(lists); ++i) {
+        json_t *const list = json_object_get(saved->document, lists[i]);
+
+        /* the objects of sections come last, so few elements move */
+        for (size_t at = json_array_size(list); at-- > 0;) {
+            if (!json_object_get(json_array_get(list, at), "logical_queue")) {
+                json_array_remove(list, at);
+            }
+        }
+    }
+    const struct plan_reader reader = read_plan(saved, diags, diags);
+
     *out = lq_check_ok(&reader.check) ? reader.plan : NULL;
     return lq_check_status(&reader.check);
 }

@@ -31,6 +31,14 @@ enum lq_status lq_plan_read(const struct lq_saved_plan *saved,
                             const struct lq_topology **out) LQ_CHECK;
 
 /*
+ * The same for the v2 part of a plan that has sections. Removes their objects
+ * from the document, and does not verify the rest.
+ */
+enum lq_status lq_plan_read_entries(const struct lq_saved_plan *saved,
+                                    struct lq_diags *diags,
+                                    const struct lq_topology **out) LQ_CHECK;
+
+/*
  * Fails unless rendering the plan gives the document that it was read from: the
  * same members, in any order, with the same values. Linear.
  */

@@ -206,12 +206,14 @@ static void refuses_unknown_sections(void **state)
     static const struct refusal rows[] = {
         {"[orders]\ncolour = red\n= 1\n",
          "f.ini:1: unknown section 'orders'; it must be 'broker', "
-         "'broker:NAME', 'defaults', 'defaults:NAME' or 'queue:NAME'\n"},
+         "'broker:NAME', 'defaults', 'defaults:NAME', 'queue:NAME', "
+         "'exchange:NAME' or 'bindings:NAME'\n"},
         {"[queues:a]\n", "f.ini:1: unknown section 'queues:a'; did you mean "
                          "'queue:a'?\n"},
         {"[\x01]\n",
          "f.ini:1: unknown section '\\x01'; it must be 'broker', "
-         "'broker:NAME', 'defaults', 'defaults:NAME' or 'queue:NAME'\n"},
+         "'broker:NAME', 'defaults', 'defaults:NAME', 'queue:NAME', "
+         "'exchange:NAME' or 'bindings:NAME'\n"},
     };
 
     ASSERT_REFUSED(*state, "f.ini", rows);

@@ -63,9 +63,9 @@ static void takes_enums_and_booleans_exactly(void **state)
         {WITH("\"queue_type\":true"),
          AT("queue_type") "'queue_type' must be 'classic' or 'quorum', not "
                           "true\n"},
-        {WITH("\"exchange_kind\":\"fanout\""),
+        {WITH("\"exchange_kind\":\"headers\""),
          AT("exchange_kind") "'exchange_kind' must be 'direct', not "
-                             "'fanout'\n"},
+                             "'headers'\n"},
         {WITH("\"durable\":1"),
          AT("durable") "'durable' must be true or false, not 1\n"},
         {WITH("\"durable\":\"true\""),

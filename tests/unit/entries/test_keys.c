@@ -15,17 +15,14 @@ static struct lq_keys keys_of(struct fixture *fixture, enum lq_section section,
 
 static void finds_every_row_of_its_section(void **state)
 {
-    const struct lq_keys broker = keys_of(*state, LQ_SECTION_BROKER, "");
-    const struct lq_keys queue = keys_of(*state, LQ_SECTION_QUEUE, "");
+    for (enum lq_section section = 0; section <= LQ_SECTION_BINDINGS;
+         ++section) {
+        const struct lq_keys keys = keys_of(*state, section, "");
 
-    for (size_t i = 0; i < lq_key_count; ++i) {
-        const struct lq_key *const key = &lq_keys[i];
-        const bool in_broker = key->section == LQ_SECTION_BROKER;
-
-        assert_ptr_equal(lq_keys_get(&broker, key->name),
-                         in_broker ? key : NULL);
-        assert_ptr_equal(lq_keys_get(&queue, key->name),
-                         in_broker ? NULL : key);
+        for (size_t i = 0; i < lq_key_count; ++i) {
+            assert_int_equal(lq_keys_get(&keys, lq_keys[i].name) == &lq_keys[i],
+                             lq_keys[i].section == section);
+        }
     }
 }
 

@@ -18,14 +18,18 @@ static void lists_the_broker_section_first(void **state)
     }
     assert_int_equal(broker_keys, LQ_BROKER_KEY_COUNT);
     for (size_t i = broker_keys; i < lq_key_count; ++i) {
-        assert_int_equal(lq_keys[i].section, LQ_SECTION_QUEUE);
+        assert_int_equal(lq_keys[i].section == LQ_SECTION_QUEUE,
+                         i < broker_keys + LQ_FIELD_COUNT);
     }
 }
 
 static void has_one_row_for_every_field(void **state)
 {
     (void)state;
-    assert_int_equal(lq_key_count - LQ_BROKER_KEY_COUNT, LQ_FIELD_COUNT);
+    assert_int_equal(lq_key_count - LQ_BROKER_KEY_COUNT - LQ_ROUTE_KEY_COUNT,
+                     LQ_FIELD_COUNT);
+    assert_string_equal(lq_route_key_of(LQ_ROUTE_KEY_routing_keys)->name,
+                        "routing_keys");
     for (unsigned field = 0; field < LQ_FIELD_COUNT; ++field) {
         assert_int_equal(lq_key_of((enum lq_entry_field)field)->field, field);
     }

@@ -184,7 +184,8 @@ static const struct saying differences[] = {
      "exchange matches only exact keys, so its wildcard bindings, which only "
      "the management API shows, would stop matching: use an "
      "exchange of your own, and "
-     "bind it to this exchange in a definitions file; if those "
+     "bind the queue to this exchange in [bindings:NAME] or a definitions "
+     "file; if those "
      "bindings are yours, stop the publishers before sync replaces "
      "it" NEEDS_API},
     {LQ_DECLARE_EXCHANGE, 406,

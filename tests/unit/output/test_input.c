@@ -22,7 +22,7 @@ static void every_key_of_a_queue_is_defined(void **state)
             assert_string_equal(
                 json_string_value(json_object_get(definition, "description")),
                 lq_keys[i].help);
-        } else {
+        } else if (!lq_key_find(LQ_SECTION_QUEUE, lq_keys[i].name)) {
             assert_null(definition);
         }
     }
