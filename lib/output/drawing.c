@@ -78,9 +78,11 @@ static enum lq_status render(const struct lq_topology *topology,
             return LQ_NOMEM;
         }
         graph.prefix = at->listed ? lq_format(arena, "v%zu_", groups) : "";
+        const char *const others =
+            at->only_sections ? "further exchanges" : "definitions";
         write_nodes(&writer, &graph, language,
                     at->listed ? lq_format(arena, "vhost %s", at->vhost)
-                               : "definitions",
+                               : others,
                     &groups);
         for (size_t i = 0; i < graph.edge_count; ++i) {
             language->write_edge(&writer, &graph, &graph.edges[i]);

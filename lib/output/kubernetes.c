@@ -108,7 +108,7 @@ static void write_exchange(void *to, const struct lq_exchange *exchange)
     struct lq_json *const json = &manifests->json;
 
     begin_named(manifests, "Exchange", exchange->name);
-    lq_json_text(json, "type", "direct");
+    lq_json_text(json, "type", lq_exchange_type(exchange));
     lq_json_bool(json, "durable", true);
     lq_json_bool(json, "autoDelete", false);
     end_resource(manifests);

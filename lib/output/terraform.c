@@ -1,6 +1,7 @@
 #include "output/plan.h"
 
 #include "core/base/buffer.h"
+#include "core/base/map.h"
 #include "core/base/text.h"
 #include "output/tool.h"
 
@@ -14,6 +15,9 @@ struct configuration {
     struct lq_json json;
     struct lq_arena *arena;
     const char *vhost;
+    /* The sets of the names that it declares, on which a binding may depend. */
+    struct lq_map exchanges;
+    struct lq_map queues;
 };
 
 /* The first "${" or "%{", which begin what Terraform evaluates, or NULL. */
@@ -60,19 +64,19 @@ static const char *label_of(const struct configuration *configuration,
 }
 
 static void begin_resource(struct configuration *configuration,
-                           const char *type, const char *name)
+                           const char *type, const char *label)
 {
     struct lq_json *const json = &configuration->json;
 
     lq_json_object_begin(json, NULL);
     lq_json_object_begin(json, type);
-    lq_json_object_begin(json, label_of(configuration, name));
+    lq_json_object_begin(json, label);
 }
 
 static void begin_named(struct configuration *configuration, const char *type,
                         const char *name)
 {
-    begin_resource(configuration, type, name);
+    begin_resource(configuration, type, label_of(configuration, name));
     write_text(configuration, "name", name);
     write_text(configuration, "vhost", configuration->vhost);
 }
@@ -104,10 +108,11 @@ static void write_exchange(void *to, const struct lq_exchange *exchange)
 {
     struct configuration *const configuration = to;
 
+    lq_map_keep(&configuration->exchanges, exchange->name, exchange);
     begin_named(configuration, "rabbitmq_exchange", exchange->name);
     lq_json_value(&configuration->json, "settings",
-                  json_pack("{ss sb sb}", "type", "direct", "durable", true,
-                            "auto_delete", false));
+                  json_pack("{ss sb sb}", "type", lq_exchange_type(exchange),
+                            "durable", true, "auto_delete", false));
     end_resource(configuration);
 }
 
@@ -120,6 +125,7 @@ static void write_queue(void *to, const struct lq_queue *queue)
     struct configuration *const configuration = to;
     struct lq_json *const json = &configuration->json;
 
+    lq_map_keep(&configuration->queues, queue->name, queue);
     begin_named(configuration, "rabbitmq_queue", queue->name);
     lq_json_object_begin(json, "settings");
     lq_json_bool(json, "durable", queue->durable);
@@ -144,21 +150,34 @@ static void write_need(struct configuration *configuration, const char *type,
                            label_of(configuration, name)));
 }
 
-/* Each queue has one binding, which therefore shares its label. */
+/*
+ * The binding that v2 gives a queue shares the queue's label. The label of a
+ * further binding ends in a hash of its source and key.
+ */
 static void write_binding(void *to, const struct lq_binding *binding)
 {
     struct configuration *const configuration = to;
     struct lq_json *const json = &configuration->json;
+    const char *const detail =
+        binding->in_section ? lq_format(configuration->arena, "%s\n%s",
+                                        binding->source, binding->routing_key)
+                            : NULL;
 
-    begin_resource(configuration, "rabbitmq_binding", binding->destination);
+    begin_resource(
+        configuration, "rabbitmq_binding",
+        lq_label(configuration->arena, &labels, binding->destination, detail));
     write_text(configuration, "source", binding->source);
     write_text(configuration, "destination", binding->destination);
     lq_json_text(json, "destination_type", "queue");
     write_text(configuration, "routing_key", binding->routing_key);
     write_text(configuration, "vhost", configuration->vhost);
     lq_json_array_begin(json, "depends_on");
-    write_need(configuration, "rabbitmq_exchange", binding->source);
-    write_need(configuration, "rabbitmq_queue", binding->destination);
+    if (lq_map_get(&configuration->exchanges, binding->source)) {
+        write_need(configuration, "rabbitmq_exchange", binding->source);
+    }
+    if (lq_map_get(&configuration->queues, binding->destination)) {
+        write_need(configuration, "rabbitmq_queue", binding->destination);
+    }
     lq_json_array_end(json);
     end_resource(configuration);
 }
@@ -192,13 +211,46 @@ static void check_entry(const struct lq_entry *entry, struct lq_diags *diags)
     }
 }
 
+/* The same for the objects of sections. A binding's identifier has no '@'. */
+static void check_sections(const struct lq_topology *topology,
+                           struct lq_diags *diags)
+{
+    const struct lq_place *reported = NULL;
+
+    for (size_t i = 0; i < topology->exchange_count; ++i) {
+        const struct lq_exchange *const at = &topology->exchanges[i];
+
+        if (!at->logical && at->ownership != LQ_EXTERNAL &&
+            strpbrk(at->name, "@/")) {
+            lq_error(diags, at->place,
+                     "exchange '%s' must not contain '@' or '/' for Terraform, "
+                     "whose provider cannot manage such a name",
+                     at->name);
+        }
+    }
+    for (size_t i = 0; i < topology->binding_count; ++i) {
+        const struct lq_binding *const at = &topology->bindings[i];
+
+        if (at->in_section && at->place != reported &&
+            (strchr(at->source, '/') || strchr(at->destination, '/'))) {
+            lq_error(diags, at->place,
+                     "%s: the names must not contain '/' for Terraform, whose "
+                     "provider cannot manage such a binding",
+                     lq_binding_subject(at, diags->arena));
+            reported = at->place;
+        }
+    }
+}
+
 enum lq_status lq_terraform_render(const struct lq_topology *topology,
                                    const struct lq_policy_set *set,
                                    struct lq_diags *diags,
                                    const struct lilyq_sink *sink)
 {
     struct configuration configuration = {.arena = diags->arena,
-                                          .vhost = set->vhost};
+                                          .vhost = set->vhost,
+                                          .exchanges.arena = diags->arena,
+                                          .queues.arena = diags->arena};
     const size_t errors = diags->error_count;
     enum lq_status status = LQ_OK;
 
@@ -213,6 +265,7 @@ enum lq_status lq_terraform_render(const struct lq_topology *topology,
             check_entry(topology->logicals[i].entry, diags);
         }
     }
+    check_sections(topology, diags);
     lq_tool_check(topology, "Terraform", diags);
     status = lq_diags_status(diags, errors);
     if (status != LQ_OK) {

@@ -53,11 +53,11 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
             options->cluster,
             lq_option_text(run, LILYQ_OPTION_DELETION_POLICY)};
 
-        return lq_kubernetes_render(lq_session_chosen(run), &set, &wanted,
+        return lq_kubernetes_render(lq_session_plan(run), &set, &wanted,
                                     &run->diags, sink);
     }
     return format == LILYQ_FORMAT_TERRAFORM
-               ? lq_terraform_render(lq_session_chosen(run), &set, &run->diags,
+               ? lq_terraform_render(lq_session_plan(run), &set, &run->diags,
                                      sink)
                : lq_definitions_render(
                      lq_session_plan(run), set.vhost,
@@ -88,7 +88,7 @@ static enum lq_status render(struct lilyq *run, enum lilyq_format format,
         return lq_whole_plan_json_render(lq_session_plan(run), records_of(run),
                                          &run->chosen_warnings, sink);
     case LILYQ_FORMAT_TREE:
-        return lq_wanted_file(&run->wanted)
+        return lq_session_plan(run)->entries
                    ? render_defined_tree(run, sink)
                    : lq_tree_render(lq_session_chosen(run), sink);
     case LILYQ_FORMAT_DEFINITIONS:
