@@ -253,14 +253,20 @@ binding again invoice.made invoice
 binding delay delay.1s delay:1s
 END
     run "$lilyq" import --definitions rascal.json
-    like "$out" "exchange_name = svc|v2: the queue is bound to 'svc'" \
+    like "$out" 'exchange_name = (svc|invoice ;[^[:cntrl:]]*).routing_key = made' \
         "the $type exchange of the publishers counts, not that of retries"
+    hasnt "$err" 'not in the file' "the objects of no entry are no drift beside a $type exchange"
 done
-has "$err" 'lilyq lint --all-queues' 'a topic exchange points to what still works'
-has "$err" 'lilyq plan|diff|apply rascal.json' 'and to the definitions as input'
 
-knows 'several bindings' "not in the entry: its binding to 'shop' with 'paid', and 1 more" \
-    'routing_key = created' <<'END'
+jq '(.exchanges[] | select(.name == "svc")).type = "headers" |
+    (.bindings[] | select(.source == "svc")).arguments = {kind: "made"}' rascal.json >headers.json
+import headers.json
+has "$out" "not possible in v2: its binding to 'svc' has arguments" 'arguments do not fit a section'
+has "$err" 'lilyq lint --all-queues' 'a binding with arguments points to what still works'
+has "$err" 'lilyq plan|diff|apply headers.json' 'and to the definitions as input'
+
+knows 'several bindings' 'routing_key = created' \
+    '[bindings:jobs] exchange_name = shop routing_keys = paid, sent' <<'END'
 exchange shop direct
 exchange all fanout
 queue jobs dead-letter-exchange=gone
@@ -271,9 +277,9 @@ END
 
 # --- what frameworks declare ---------------------------------------------------
 
-knows 'Spring Cloud Stream' \
-    "not possible in v2: the queue is bound to 'orders', which is of type topic" \
-    "its dead letters are in 'orders.billing.dlq'" ';[queue:orders.billing]' <<'END'
+knows 'Spring Cloud Stream' "its dead letters are in 'orders.billing.dlq'" \
+    ' [queue:orders.billing] exchange_name = orders.billing' ';[exchange:orders] ;type = topic' \
+    '[bindings:orders.billing] exchange_name = orders' <<'END'
 exchange orders topic
 exchange DLX direct
 queue orders.billing dead-letter-exchange=DLX dead-letter-routing-key=orders.billing
@@ -281,11 +287,11 @@ queue orders.billing.dlq
 binding orders # orders.billing
 binding DLX orders.billing orders.billing.dlq
 END
+is "$(tail -n 1 "$out_file")" 'routing_keys = #' 'Spring Cloud Stream: keeps the pattern'
 
-knows 'MassTransit' \
-    "not possible in v2: the queue is bound to 'submit-order', which is of type fanout" \
-    "its dead letters are in 'submit-order_error' and 'submit-order_skipped'" \
-    ';[queue:submit-order]' ';exchange_name = submit-order.direct' <<'END'
+knows 'MassTransit' "its dead letters are in 'submit-order_error' and 'submit-order_skipped'" \
+    ' [queue:submit-order] exchange_name = submit-order.direct' ';type = fanout' \
+    '[bindings:submit-order] exchange_name = submit-order routing_keys = ""' <<'END'
 exchange Shop:OrderSubmitted fanout
 exchange submit-order fanout
 exchange submit-order_error fanout
@@ -301,7 +307,7 @@ END
 
 knows 'Symfony Messenger' \
     "'delay_messages__1000_retry' (1000 ms) and 'delay_messages__2000_retry' (2000 ms)" \
-    ';[queue:messages]' ';retry_attempts = 2' ';max_retry_backoff_millis = 2000' <<'END'
+    ' [queue:messages]' ' retry_attempts = 2' ' max_retry_backoff_millis = 2000' <<'END'
 exchange messages fanout
 exchange delays direct
 queue messages
@@ -336,9 +342,9 @@ binding celery_delayed_delivery #.celery celery exchange
 END
 )
 
-knows 'NServiceBus' 'NServiceBus delays each message in steps' ';[queue:Sales]' \
-    ';retry_backoff_millis = 10000 ; suggested: the default of NServiceBus' \
-    ';max_retry_backoff_millis = 30000' "2 queues without retries and dead letters: 'audit' and 'error'" < <(
+knows 'NServiceBus' 'NServiceBus delays each message in steps' ' [queue:Sales]' \
+    ' retry_backoff_millis = 10000 ; suggested: the default of NServiceBus' \
+    ' max_retry_backoff_millis = 30000' "2 queues without retries and dead letters: 'audit' and 'error'" < <(
     steps nsb.v2.delay-level- nsb.v2.delay-delivery
     cat <<'END'
 exchange Sales fanout
@@ -351,8 +357,8 @@ END
 )
 
 knows 'a topic exchange with an exact key' \
-    "a direct exchange in between would work, bound to 'events' with 'paid'" \
-    ';exchange_name = invoices' ';routing_key = paid' <<'END'
+    'exchange_name = invoices ; suggested: a direct exchange of its own routing_key = paid' \
+    '[bindings:invoices] exchange_name = events routing_keys = paid' <<'END'
 exchange events topic
 queue invoices dead-letter-exchange= dead-letter-routing-key=invoices-dlq
 queue invoices-dlq

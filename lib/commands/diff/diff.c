@@ -102,6 +102,19 @@ static enum lq_status note_retained(struct vhost_diff *job)
     return lq_arena_status(job->live.arena, lq_arena_status(arena, LQ_OK));
 }
 
+/* An import's comments name the objects that belong to no entry. */
+static void drop_undefined(struct lq_diff *diff, struct lq_arena *arena)
+{
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        struct lq_finding *const at = lq_array_at(&diff->findings, i);
+
+        if (lq_finding_is_undefined(at)) {
+            at->verdict = LQ_VERDICT_UNSAID;
+        }
+    }
+    lq_diff_remove(diff, LQ_VERDICT_UNSAID, NULL, arena);
+}
+
 /* Compares with `live`, from whichever source. */
 static enum lq_status compare_live(struct vhost_diff *job)
 {
@@ -146,6 +159,8 @@ static enum lq_status compare_live(struct vhost_diff *job)
                     lq_moved_routes(job->whole, live, &job->drift.diff, NULL),
                 .accepting = *job->accepting},
             &job->drift.diff);
+    } else if (status == LQ_OK) {
+        drop_undefined(&job->drift.diff, arena);
     }
     return lq_arena_status(arena, status);
 }

@@ -1,7 +1,9 @@
 #include "compare/import/entry.h"
 
 #include "core/base/text.h"
+#include "core/model/names.h"
 #include "core/model/schema.h"
+#include "core/state/system.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -16,6 +18,7 @@ struct lq_import_entry *lq_import_add(struct lq_import *import,
         return NULL;
     }
     lq_array_init(&entry->remarks, sizeof(const char *));
+    lq_array_init(&entry->bindings, sizeof(void *));
     entry->values[LQ_NAME].text = queue;
     return entry;
 }
@@ -90,6 +93,22 @@ void lq_import_set_limits(struct lq_import_entry *entry,
 {
     set_limit(entry, messages, queue, "x-max-length");
     set_limit(entry, messages + 1, queue, "x-max-length-bytes");
+}
+
+void lq_import_bind(struct lq_import *import, struct lq_import_entry *entry,
+                    const struct lq_live_binding *binding)
+{
+    const bool is_own =
+        binding->arguments.count == 0 &&
+        lq_str_equal_or_null(binding->source,
+                             entry->values[LQ_EXCHANGE_NAME].text) &&
+        lq_str_equal_or_null(binding->routing_key,
+                             entry->values[LQ_ROUTING_KEY].text);
+
+    if (!is_own && *binding->source && !lq_name_is_road(binding->source) &&
+        !lq_is_system_binding(import->live, binding)) {
+        lq_array_add(&entry->bindings, &binding, import->arena);
+    }
 }
 
 int lq_import_order(const struct lq_live_binding *a,

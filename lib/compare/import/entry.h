@@ -40,6 +40,13 @@ void lq_import_set_backoff(struct lq_import *import,
                            struct lq_import_entry *entry,
                            const struct lq_entry *solved);
 
+/*
+ * Gives an entry a binding of its main queue, once its exchange and key are
+ * set. Skips the entry's own binding, the default one and those of lilyq.
+ */
+void lq_import_bind(struct lq_import *import, struct lq_import_entry *entry,
+                    const struct lq_live_binding *binding);
+
 /* Compares bindings by source, then by routing key, as strcmp() does. */
 int lq_import_order(const struct lq_live_binding *a,
                     const struct lq_live_binding *b);

@@ -1,6 +1,7 @@
 #include "compare/import/foreign.h"
 
 #include "compare/import/entry.h"
+#include "compare/import/sections.h"
 #include "compare/import/station.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
@@ -264,80 +265,19 @@ static bool is_exact(const char *key)
     return *key && !strpbrk(key, "*#");
 }
 
-static const char *why_unfit(struct lq_import *import,
-                             const struct lq_live_binding *binding)
+/* Gives the entry an exchange of its own, since v2 cannot have `binding`. */
+static void suggest_source(struct lq_import *import,
+                           struct lq_import_entry *entry, const char *name,
+                           const struct lq_live_binding *binding)
 {
-    const char *const source = binding->source;
-    const char *const type = type_of(import, binding->source);
+    const char *const why =
+        binding ? lq_import_why_unbound(binding, import->arena) : NULL;
 
-    if (lq_name_is_reserved(binding->source)) {
-        return lq_format(
-            import->arena,
-            "the queue is bound to '%s', and nobody may declare an "
-            "exchange of such a name",
-            source);
+    if (why) {
+        entry->obstacle = lq_shown(
+            import->arena, lq_format(import->arena, "its binding to '%s' %s",
+                                     binding->source, why));
     }
-    if (lq_str_equal(type, "topic") && is_exact(binding->routing_key)) {
-        return lq_format(
-            import->arena,
-            "the queue is bound to '%s', which is of type topic, and v2 "
-            "has direct exchanges only; a direct exchange in between would "
-            "work, bound to '%s' with '%s'",
-            source, source, binding->routing_key);
-    }
-    if (!lq_str_equal(type, "direct")) {
-        return lq_format(
-            import->arena,
-            "the queue is bound to '%s', which is of type %s, and v2 has "
-            "direct exchanges only",
-            source, *type ? type : "unknown");
-    }
-    return lq_format(import->arena,
-                     "its binding to '%s' has %s, which v2 cannot have", source,
-                     *binding->routing_key ? "arguments" : "no routing key");
-}
-
-/* Says by what else the queue gets messages: v2 has one binding. */
-static void tell_others(struct lq_import *import, struct lq_import_entry *entry,
-                        const struct lq_station *station,
-                        const struct lq_live_binding *chosen)
-{
-    const struct lq_live_binding *at =
-        lq_live_bindings_to(import->live, station->name);
-    const struct lq_live_binding *first = NULL;
-    size_t count = 0;
-
-    for (; at; at = at->next) {
-        if (at != chosen && *at->source && !lq_name_is_road(at->source) &&
-            !is_return(station, at->source, at->routing_key)) {
-            first = first && lq_import_order(first, at) < 0 ? first : at;
-            ++count;
-        }
-    }
-    if (first) {
-        lq_import_remark(
-            &entry->remarks, import->arena,
-            "not in the entry: its binding to '%s' with '%s'%s", first->source,
-            first->routing_key,
-            count > 1 ? lq_format(import->arena, ", and %zu more", count - 1)
-                      : "");
-    }
-}
-
-static void set_source(struct lq_import *import, struct lq_import_entry *entry,
-                       const struct lq_station *station)
-{
-    const struct lq_live_binding *const binding = find_binding(import, station);
-    const char *const name = station->name;
-
-    tell_others(import, entry, station, binding);
-    if (binding && is_fit(import, binding)) {
-        lq_import_set(entry, LQ_EXCHANGE_NAME, binding->source, NULL);
-        lq_import_set(entry, LQ_ROUTING_KEY, binding->routing_key, NULL);
-        return;
-    }
-    entry->obstacle =
-        binding ? lq_shown(import->arena, why_unfit(import, binding)) : NULL;
     lq_import_set(entry, LQ_EXCHANGE_NAME, new_exchange(import, name),
                   binding ? "suggested: a direct exchange of its own"
                           : "suggested: only the default exchange leads here");
@@ -345,6 +285,28 @@ static void set_source(struct lq_import *import, struct lq_import_entry *entry,
         entry, LQ_ROUTING_KEY,
         binding && is_exact(binding->routing_key) ? binding->routing_key : name,
         NULL);
+}
+
+static void set_source(struct lq_import *import, struct lq_import_entry *entry,
+                       const struct lq_station *station)
+{
+    const struct lq_live_binding *const binding = find_binding(import, station);
+
+    if (binding && is_fit(import, binding)) {
+        lq_import_set(entry, LQ_EXCHANGE_NAME, binding->source, NULL);
+        lq_import_set(entry, LQ_ROUTING_KEY, binding->routing_key, NULL);
+    } else {
+        suggest_source(import, entry, station->name, binding);
+    }
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(import->live, station->name);
+         binding && at; at = at->next) {
+        /* v2 replaces an exchange that serves only the return of retries */
+        if (lq_str_equal(at->source, binding->source) ||
+            !is_return(station, at->source, at->routing_key)) {
+            lq_import_bind(import, entry, at);
+        }
+    }
 }
 
 /* Sets what only policies say so far. */

@@ -16,6 +16,7 @@ struct lq_import_entry {
     struct lq_import_value values[LQ_FIELD_COUNT];
     struct lq_array remarks; /* const char *: what to know about the queue */
     struct lq_array dlqs;    /* const char *: its dead-letter queues so far */
+    struct lq_array bindings; /* struct lq_live_binding *: the further ones */
     const char *obstacle;    /* why v2 cannot have it; NULL: it can */
     size_t buckets;          /* that it plans, unless there is an obstacle */
 };

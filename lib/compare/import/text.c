@@ -1,6 +1,6 @@
 #include "compare/import/text.h"
 
-#include "core/base/buffer.h"
+#include "compare/import/sections.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/model/schema.h"
@@ -16,8 +16,7 @@ static const struct lq_import_entry *entry_at(const struct lq_import *import,
     return lq_array_pointer(&import->entries, index);
 }
 
-/* Adds a text in lines that begin with '#', broken between words. */
-static void add_comment(struct lq_buffer *buffer, const char *text)
+void lq_import_comment(struct lq_buffer *buffer, const char *text)
 {
     size_t column = 0;
 
@@ -44,8 +43,7 @@ struct file {
     const struct lq_import_value *common[LQ_FIELD_COUNT];
 };
 
-/* A name in quotes, if it would be misread without them and they help. */
-static const char *quoted_if_needed(const char *name, struct lq_arena *arena)
+const char *lq_import_quoted(const char *name, struct lq_arena *arena)
 {
     static const char *const quotes[] = {"", "\"", "'"};
 
@@ -59,7 +57,7 @@ static const char *quoted_if_needed(const char *name, struct lq_arena *arena)
             return *rest ? rest + 1 : name;
         }
     }
-    return name;
+    return NULL;
 }
 
 /* Adds a line; `mark` makes it a comment. */
@@ -69,10 +67,10 @@ static void add_value(struct file *file, const char *mark,
 {
     struct lq_buffer *const buffer = &file->buffer;
     /* a name that no entry can have may hold line breaks */
-    const char *const text = *mark
-                                 ? lq_shown(buffer->arena, value->text)
-                                 : quoted_if_needed(value->text, buffer->arena);
+    const char *text = *mark ? lq_shown(buffer->arena, value->text)
+                             : lq_import_quoted(value->text, buffer->arena);
 
+    text = text ? text : value->text;
     /* after a blank, a semicolon would begin a comment */
     lq_buffer_add(buffer,
                   lq_format(buffer->arena, "%s%s =%s%s%s%s\n", mark,
@@ -154,7 +152,7 @@ static void add_defaults(struct file *file)
 static void add_comments(struct lq_buffer *buffer, const struct lq_array *texts)
 {
     for (size_t i = 0; i < texts->count; ++i) {
-        add_comment(buffer, lq_array_pointer(texts, i));
+        lq_import_comment(buffer, lq_array_pointer(texts, i));
     }
 }
 
@@ -162,11 +160,13 @@ const char *lq_import_text(const struct lq_import *import)
 {
     struct file file = {.import = import};
     const struct lq_live *const live = import->live;
+    struct lq_map declared = lq_import_exchanges(import);
 
     lq_buffer_init(&file.buffer, import->arena);
-    add_comment(&file.buffer,
-                lq_format(import->arena, "imported from %s, vhost '%s'",
-                          live->source, lq_shown(import->arena, live->vhost)));
+    lq_import_comment(&file.buffer,
+                      lq_format(import->arena, "imported from %s, vhost '%s'",
+                                live->source,
+                                lq_shown(import->arena, live->vhost)));
     add_defaults(&file);
     for (size_t i = 0; i < import->entries.count; ++i) {
         const struct lq_import_entry *const entry = entry_at(import, i);
@@ -174,9 +174,9 @@ const char *lq_import_text(const struct lq_import *import)
 
         lq_buffer_add(buffer, "\n");
         if (entry->obstacle) {
-            add_comment(buffer,
-                        lq_format(buffer->arena, "not possible in v2: %s",
-                                  entry->obstacle));
+            lq_import_comment(buffer,
+                              lq_format(buffer->arena, "not possible in v2: %s",
+                                        entry->obstacle));
         }
         add_comments(buffer, &entry->remarks);
         for (size_t k = 0; k < entry->dlqs.count; ++k) {
@@ -185,6 +185,7 @@ const char *lq_import_text(const struct lq_import *import)
                                   ((const char *const *)entry->dlqs.items)[k]));
         }
         add_entry(&file, entry);
+        lq_import_add_sections(import, entry, &declared, buffer);
     }
     if (import->remarks.count > 0) {
         lq_buffer_add(&file.buffer, "\n");

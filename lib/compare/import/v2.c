@@ -183,6 +183,11 @@ static void add_entry(struct lq_import *import, const struct declared *item)
         return;
     }
     set_source(import, entry, item);
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(import->live, item->queue->name);
+         at; at = at->next) {
+        lq_import_bind(import, entry, at);
+    }
     lq_import_set_main(entry, item->queue);
     set_dead_letters(import, entry, item->queue);
     lq_import_set_limits(entry, LQ_RETRY_BUCKET_MAX_MESSAGES, item->bucket);
