@@ -126,6 +126,7 @@ struct loading {
     size_t faults;            /* of streams: reported, but not in the run */
     bool has_framework_file;  /* it is among the files */
     enum lilyq_status status; /* of the last file */
+    const char *skipped; /* lines for LILYQ_OPTION_SKIPPED_FILES, or NULL */
 };
 
 static void load_file(struct invocation *invocation, const char *path,
@@ -478,23 +479,48 @@ static void add_definitions_file(struct invocation *invocation,
     }
 }
 
-/* Tells a run that finds leftovers which default files it has not loaded. */
+/* Tells a run that finds leftovers of a file that it does not deploy. */
+static void skip_file(const struct invocation *invocation, const char *path,
+                      struct loading *loading)
+{
+    if (loading->status == LILYQ_OK &&
+        invocation->command->traits.finds_leftovers) {
+        loading->skipped =
+            lq_joined(invocation->arena,
+                      loading->skipped ? loading->skipped : "", "\n", path);
+        loading->status = lilyq_set_option_text(
+            invocation->run, LILYQ_OPTION_SKIPPED_FILES, loading->skipped);
+    }
+}
+
+/* The same for a lilyq.ini without entries, which may have further bindings. */
+static void skip_sections(const struct invocation *invocation, const char *ini,
+                          struct loading *loading)
+{
+    if (invocation->command->traits.finds_leftovers &&
+        !(contents_of(invocation, ini, LILYQ_INPUT_INI) & HAS_ENTRIES)) {
+        skip_file(invocation, ini, loading);
+    }
+}
+
+/*
+ * Skips the default files that are not loaded. Beside entries, any other file
+ * here may have their further bindings.
+ */
 static void name_skipped_files(const struct invocation *invocation,
                                struct loading *loading)
 {
-    const bool skips_framework = !loading->has_framework_file &&
-                                 is_unnamed(invocation, framework_file()) &&
-                                 input_lily_file(invocation);
-    const bool skips_definitions = !definitions_file(invocation) &&
-                                   is_unnamed(invocation, DEFINITIONS_FILE);
-
-    if (loading->status == LILYQ_OK &&
-        invocation->command->traits.finds_leftovers) {
-        loading->status = lilyq_set_option_text(
-            invocation->run, LILYQ_OPTION_SKIPPED_FILES,
-            lq_joined(invocation->arena,
-                      skips_framework ? framework_file() : "", "\n",
-                      skips_definitions ? DEFINITIONS_FILE : ""));
+    if (!loading->has_framework_file &&
+        is_unnamed(invocation, framework_file()) &&
+        input_lily_file(invocation)) {
+        skip_file(invocation, framework_file(), loading);
+    }
+    if (!definitions_file(invocation) &&
+        is_unnamed(invocation, DEFINITIONS_FILE)) {
+        skip_file(invocation, DEFINITIONS_FILE, loading);
+    }
+    if (input_has_entries(invocation)) {
+        skip_file(invocation, "./", loading);
     }
 }
 
@@ -627,7 +653,8 @@ static bool is_among(struct lq_arena *arena, const char *path,
 }
 
 /* Warns of each lilyq.ini that goes with loaded TOML, and was not loaded. */
-static void warn_unread_settings(const struct invocation *invocation)
+static void warn_unread_settings(const struct invocation *invocation,
+                                 struct loading *loading)
 {
     struct lq_arena *const arena = invocation->arena;
     const char *rest = info_text(invocation, LILYQ_INFO_LILY_FILES);
@@ -650,6 +677,7 @@ static void warn_unread_settings(const struct invocation *invocation)
                        "name both files",
                        lq_shown(arena, ini), lq_shown(arena, file));
         known = lq_format(arena, "%s%s\n", known, ini);
+        skip_sections(invocation, ini, loading);
     }
 }
 
@@ -689,6 +717,7 @@ static struct loading load_all(struct invocation *invocation,
          */
         if (loading.status == LILYQ_OK && !*others && exists(beside)) {
             load_file(invocation, beside, LILYQ_INPUT_BROKERS, &loading);
+            skip_sections(invocation, beside, &loading);
         }
     }
     return loading;
@@ -856,7 +885,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
         return code;
     }
     loading = load_all(invocation, needs_entries);
-    warn_unread_settings(invocation);
+    warn_unread_settings(invocation, &loading);
     code = definitions_prepare(invocation, needs_entries);
     if (code == EXIT_DONE) {
         code = owner_prepare(invocation);
@@ -884,12 +913,14 @@ enum exit_code input_plan(struct invocation *invocation)
 enum exit_code input_check_compared(const struct invocation *invocation,
                                     const struct lilyq_drift *drift)
 {
+    struct lilyq_planned planned;
     size_t findings = 0;
 
+    lilyq_count_planned(invocation->run, &planned);
     for (size_t kind = 0; kind < LILYQ_UNVERIFIED; ++kind) {
         findings += drift->counts[kind];
     }
-    if (findings > 0 || definitions_file(invocation) ||
+    if (findings > 0 || planned.exchanges > 0 || definitions_file(invocation) ||
         lilyq_has_queue_list(invocation->run) ||
         info_text(invocation, LILYQ_INFO_OWNER) ||
         input_has_entries(invocation)) {

@@ -239,26 +239,17 @@ def import_writes_the_sections(test, settings):
             if each["destination"] == "jobs"} == ALL_KEYS | {("news", "")}, imported
 
 
-def file_that_is_not_read_keeps_its_bindings(test, name):
-    save(test, name, ROUTES if name.endswith(".json") else sections())
-    install(test, OWNED + entry(), ".")
-    before = test.vhost.topology()
-    assert keys_of(test, "jobs") == ALL_KEYS
-    diff, synced = test.lilyq.require("diff"), test.lilyq.require("sync", "--yes")
-    assert test.vhost.topology() == before, synced
-    assert f"{name} has it, and is not read" in diff.stdout, diff.stdout
-    assert name in synced.stdout + synced.stderr, synced
+def saved_plan_with_sections_knows_its_buckets(test):
+    def text(millis):
+        return entry(retry_attempts=1, retry_backoff_millis=millis) + sections()
 
-
-def copy_of_the_former_topology_keeps_nothing(test, name):
-    former = OWNED + SUBSCRIBER + entry("mail") + bindings("events", "letter.*", "mail")
-    install(test, former)
-    save(test, name,
-         former if name.endswith(".ini") else broker.api("GET", f"definitions/{test.vhost.name}"))
-    result = test.run(OWNED + entry(), "sync", "--yes")
-    assert name not in result.stdout + result.stderr, result
-    assert "mail" not in queues(test) and "events" not in exchanges(test)
-    assert keys_of(test, "jobs") == OWN_KEY
+    install(test, text(20000))
+    save(test, "plan.txt", test.run(text(20000), "plan").stdout)
+    test.fill(range(3), "", "jobs.retry.v2.20000ms")
+    save(test, "old.ini", text(20000))
+    said = [test.run(text(10000), "sync", "--dry-run", "--against", earlier, status=DRIFT).stdout
+            for earlier in ("old.ini", "plan.txt")]
+    assert said[0] == said[1] and "jobs.retry.v2.20000ms" in said[0], said
 
 
 SETTINGS = ("with an owner", "without an owner")
@@ -278,8 +269,7 @@ CASES = [
     (only_unbinds_no_key_of_another_entry,),
     (apply_names_what_it_restores,),
     *((import_writes_the_sections, settings) for settings in SETTINGS),
-    *((file_that_is_not_read_keeps_its_bindings, name) for name in ("routes.json", "routes.ini")),
-    *((copy_of_the_former_topology_keeps_nothing, name) for name in ("export.json", "old.ini")),
+    (saved_plan_with_sections_knows_its_buckets,),
 ]
 
 if __name__ == "__main__":

@@ -1,0 +1,295 @@
+#!/bin/bash
+#
+# [exchange:NAME] and [bindings:NAME] without a broker: their syntax, their errors, and that
+# every command takes them as it takes the same objects from a definitions file.
+
+# shellcheck source=tests/lib/tap.sh
+. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+
+limits=(retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999')
+own=('[exchange:events]' 'type = topic')
+events=('[bindings:mail]' 'exchange_name = events' 'routing_keys = invoice.*, #.refund')
+billing=('[bindings:mail]' 'exchange_name = billing' 'routing_keys = paid')
+
+# write LINE...: lilyq.ini with these lines from line 1 on, and then the entries mail and post.
+write() {
+    printf '%s\n' "$@" '[queue:mail]' 'routing_key = invoices' '[queue:post]' \
+        'routing_key = letters' '[defaults]' 'exchange_name = office' "${limits[@]}" >lilyq.ini
+}
+
+# The bindings of a plan that no entry has, as compact JSON: [[SOURCE, KEY], ...].
+further() {
+    "$lilyq" plan -q "$@" |
+        jq -c '[.bindings[] | select(.logical_queue == null) | [.source, .routing_key]]'
+}
+
+# --- meaning -------------------------------------------------------------------
+
+write
+mv lilyq.ini entries.ini
+cat >routes.txt <<'END'
+{"exchanges": [{"name": "events", "type": "topic"}], "bindings": [
+  {"source": "events", "destination": "mail", "routing_key": "invoice.*"},
+  {"source": "events", "destination": "mail", "routing_key": "#.refund"},
+  {"source": "billing", "destination": "mail", "routing_key": "paid"}]}
+END
+write "${own[@]}" "${events[@]}" "${billing[@]}"
+cp lilyq.ini all.ini
+run "$lilyq" plan --fail-on warning
+is "$status$err" 0 "the gate passes, without a warning of another team's exchange"
+cp "$out_file" saved.txt
+is "$(jq 'del(.only_sections)' saved.txt)" \
+    "$("$lilyq" plan -q entries.ini routes.txt | jq '.warnings = []')" \
+    'the plan is that of a definitions file with the same objects'
+ok 'and fits its schema' /usr/bin/python3 -m jsonschema -i saved.txt \
+    "$root/man/schema/lilyq-plan.schema.json"
+for format in tree definitions; do
+    is "$("$lilyq" plan -o $format)" "$("$lilyq" plan -q -o $format entries.ini routes.txt)" \
+        "so is the output '$format'"
+done
+mkdir former
+cp entries.ini former && cp routes.txt former/routes.json
+run "$lilyq" diff --against former
+exits 0 'rewriting a definitions file as sections changes nothing'
+run "$lilyq" plan -q all.ini routes.txt
+is "$(jq -c .bindings "$out_file")" "$(jq -c .bindings saved.txt)" 'both may say the same'
+echo '{"exchanges": [{"name": "billing", "type": "topic"}], "queues": []}' >billing.txt
+is "$("$lilyq" plan all.ini billing.txt | jq -r '.exchanges[] | select(.name == "billing").type')" \
+    topic 'a definitions file may declare the source of a section'
+printf '%s\n' "${own[@]}" "${events[@]}" "${billing[@]}" >sections.txt
+is "$(further sections.txt entries.ini)" "$(further all.ini)" 'the entry may be in a later file'
+write '[bindings:mail]' 'exchange_name = office' 'routing_keys = invoices, reminders, reminders'
+is "$(further)" '[["office","reminders"]]' "the entry's own key and a repeated key add nothing"
+write '[exchange:amq.topic]' 'type = topic' '[exchange:office]' 'type = direct'
+is "$("$lilyq" plan -o definitions)" "$("$lilyq" plan -o definitions entries.ini)" \
+    "nor does an exchange that the broker or an entry has in that form"
+
+# --- lists ---------------------------------------------------------------------
+
+while IFS='|' read -r value keys; do
+    write '[bindings:mail]' 'exchange_name = x' "routing_keys = $value"
+    is "$(further | jq -c 'map(.[1])')" "$keys" "the keys of: $value"
+done <<'END'
+#|["#"]
+#.a,#, b.# ; comment, c|["#.a","#","b.#"]
+a,|["a"]
+""|[""]
+"", "a b", "c,d" ; "comment"|["","a b","c,d"]
+"a ;b", "\" ;", "$SYS.#"|["a ;b","\" ;","$SYS.#"]
+["a", "\u00e9"]|["a","é"]
+a # lilyq:ignore LQ074 a directive is a comment|["a"]
+END
+write '[Bindings:mail] # comment' '  Exchange_Name: "x y" # comment' 'ROUTING_KEYS=a' \
+    '[EXCHANGE:x y]' "type = 'Fanout' # comment"
+is "$("$lilyq" plan | jq -c '.exchanges[-1] | [.name, .type]') $(further)" \
+    '["x y","fanout"] [["x y","a"]]' 'keys, quotes and comments are spelled as in an entry'
+write '[broker]' 'retire = "a ;b" ; comment'
+run "$lilyq" plan
+exits 0 "no comment begins within the quotes of 'retire' either"
+
+# --- errors --------------------------------------------------------------------
+
+# refuses MESSAGE LINE...: the file with these lines has only this problem.
+refuses() {
+    write "${@:2}"
+    run "$lilyq" plan
+    like "$status$out $err" "^2 lilyq.ini:$1.*"$'\nlilyq: 1 problem' "refused: $1"
+}
+
+for value in '' 'a b' 'a # comment' 'a,,b' 'a, ""' "'a'" '"a' '[]' "\${env:KEYS}"; do
+    refuses "3: .bindings:mail. 'routing_keys' must be keys between commas" \
+        "${events[@]:0:2}" "routing_keys = $value"
+done
+for value in '[1]' '"a\u0000"' "\"$(printf %0256d 0)\""; do
+    refuses "3: .* strings of at most 255 bytes" "${events[@]:0:2}" "routing_keys = $value"
+done
+refuses "1: .* no entry is named 'mial'; did you mean 'mail'" '[bindings:mial]' "${events[@]:1}"
+refuses "1: .* only a main queue can be bound" '[bindings:mail.dlq.v2]' "${events[@]:1}"
+refuses "1: .* name that file too" '[bindings:elsewhere]' "${events[@]:1}"
+refuses "1: .bindings:. the name must be 1 to 200 bytes" '[bindings:]' "${events[@]:1}"
+refuses "1: unknown section 'binding:mail'; did you mean 'bindings:mail'" '[binding:mail]'
+refuses "3: .* did you mean 'routing_keys'" "${events[@]:0:2}" 'routing_key = a'
+refuses "4: .* 'routing_keys' is already set at line 3" "${events[@]}" 'routing_keys = a'
+refuses "1: .* 'exchange_name' is required" '[bindings:mail]' 'routing_keys = a'
+refuses "1: .* 'routing_keys' is required; for a fanout exchange" "${events[@]:0:2}"
+refuses "2: .* 'exchange_name' must be 1 to 200" '[bindings:mail]' 'exchange_name = ""' "${events[2]}"
+refuses "2: .* lilyq's own exchange" '[bindings:mail]' 'exchange_name = lilyq.owner.a' "${events[2]}"
+refuses "4: .* 'retry_attempts' belongs in .defaults. or" "${events[@]}" 'retry_attempts = 1'
+refuses "2: .defaults:a. 'routing_keys' belongs in .bindings:NAME" '[defaults:a]' "${events[2]}"
+refuses "1: .exchange:events. 'type' is required" '[exchange:events]'
+refuses "2: .* did you mean 'topic'" '[exchange:events]' 'type = topik'
+refuses "2: .* other types need a definitions file" '[exchange:events]' 'type = headers'
+refuses "3: .* 'durable' .* need a definitions file" "${own[@]}" 'durable = false'
+refuses "3: exchange 'events' is also defined at lilyq.ini:1" "${own[@]}" "${own[0]}" 'type = fanout'
+refuses "1: .exchange:office. cannot be topic: .queue:mail." '[exchange:office]' 'type = topic'
+refuses "1: .* cannot be fanout" '[exchange:office.dlx.v2]' 'type = fanout'
+refuses "1: .* only the broker declares" '[exchange:amq.mine]' 'type = topic'
+refuses "1: .* must have another name" '[exchange:lilyq.migrate.a]' 'type = topic'
+refuses "2: 'forget' has 'events', but" '[broker]' 'forget = events' "${own[@]}"
+write '[exchange:office]' 'type = topic' '[bindings:mial]' 'routing_keys = a b'
+run "$lilyq" plan
+is "$(cut -d: -f2 "$err_file" | head -4 | xargs)" '1 3 3 4' 'all problems come in one run'
+for ((i = 0; i < 300; ++i)); do
+    printf '[bindings:no%d]\nexchange_name = "%d"\nrouting_keys = a b\ntype = x\n' $i $i
+done >many.txt
+run "$lilyq" plan entries.ini many.txt
+has "$status $err" '900 problems' 'and all are counted'
+
+# --- lint ----------------------------------------------------------------------
+
+# gate LINE...: the status and the codes with their lines.
+gate() {
+    write "$@"
+    run "$lilyq" plan --fail-on warning "${options[@]}"
+    echo "$status" "$(sed -nE 's/^lilyq.ini:([0-9]+): (error|warning): (LQ[0-9]+).*/\3:\1/p' \
+        "$err_file" | xargs)"
+}
+
+options=()
+direct=('[exchange:events]' 'type = direct')
+is "$(gate "${direct[@]}" "${events[@]}")" '3 LQ044:5 LQ044:5' 'a pattern on a direct exchange fails'
+run "$lilyq" plan
+has "$status $err" "0 lilyq.ini:5: error: LQ044 [bindings:mail] 'routing_keys' has 'invoice.*'" \
+    'and is shown without the gate too'
+is "$("$lilyq" lint -q -o junit | grep -o 'failures="[0-9]*"')" 'failures="1"' \
+    "and fails its entry's test in JUnit"
+run "$lilyq" lint --only post
+exits 0 "but not in a lint of another entry"
+for exchange in office amq.direct; do
+    is "$(gate '[bindings:mail]' "exchange_name = $exchange" 'routing_keys = a.*')" '3 LQ044:3' \
+        "so does a pattern on $exchange"
+done
+is "$(gate "${events[@]}")" '0 ' 'the type of an exchange that is not declared is unknown'
+is "$(gate "${events[@]:0:2}" 'routing_keys = "a, b"')" '3 LQ044:3' 'a list in one pair of quotes fails'
+is "$(gate '[bindings:mail]' "exchange_name = \${NAME}" "${events[2]}")" '3 LQ044:2' 'as does a template'
+comment='; lilyq:ignore LQ044 publishers send these very keys'
+is "$(gate "${direct[@]}" "$comment" "${events[@]}")" '0 ' 'a comment at the header accepts a finding'
+is "$(gate "${direct[@]}" "${events[@]:0:2}" "$comment" "${events[2]}")" '0 ' 'or at a key'
+is "$(gate "${direct[@]}" "${events[@]}" "$comment" "${billing[@]}")" '3 LQ044:5 LQ044:5 LQ032:6' \
+    'but not at another section'
+options=(--ignore LQ044:mail)
+is "$(gate "${direct[@]}" "${events[@]}")" '0 ' "'--ignore' accepts it for the entry"
+options=()
+shared=('[bindings:mail]' 'exchange_name = office' 'routing_keys = letters')
+write "${shared[@]}"
+echo 'retry_attempts = 1' >>lilyq.ini
+run "$lilyq" lint --ignore LQ001
+like "$status $out" '^3 .*LQ003' "a binding that copies another entry's retries is found"
+"$lilyq" plan -o definitions entries.ini >export.txt
+run "$lilyq" lint --definitions export.txt --ignore LQ001 --fail-on warning
+like "$status $out" '^3 .*LQ036.*copy of each retry' 'also on a broker that lacks it so far'
+write "${direct[@]}" "${events[@]}" '[exchange:idle]' 'type = topic'
+run "$lilyq" lint --definitions export.txt
+like "$status $out" "^3 .*LQ044.*LQ074 .exchange:idle" 'as are the findings about the sections'
+
+# --- advice --------------------------------------------------------------------
+
+for slip in 'routing_key = invoice.*' 'routing_key = a.*, b.#' \
+    $'exchange_kind = topic\nrouting_key = invoice.*'; do
+    printf '%s\n' '[queue:mail]' "$slip" 'exchange_name = events' "${limits[@]}" >lilyq.ini
+    run "$lilyq" plan
+    printf '%s\n' '[queue:mail]' 'routing_key = mail' 'exchange_name = mail' "${limits[@]}" >lilyq.ini
+    grep -oE "'(\[|exchange_name =|routing_keys =|type =)[^']*'" "$err_file" | tr -d "'" >>lilyq.ini
+    run "$lilyq" plan -o tree --fail-on warning
+    like "$status $out" '^0 .*exchange events \(topic\).*queue mail: (invoice|a)\.\*' \
+        "the sections that are shown for '${slip%%$'\n'*}' pass"
+done
+printf '%s\n' '[queue:mail]' 'routing_key = a|b' 'exchange_name = x' "${limits[@]}" >lilyq.ini
+run "$lilyq" plan
+has "$err" "'[bindings:mail]' with 'exchange_name = x' and 'routing_keys = a, b'" 'a list is shown as one'
+
+# --- other commands ------------------------------------------------------------
+
+cp all.ini lilyq.ini
+is "$("$lilyq" plan -o terraform | jq -c '[.resource[] | to_entries[0] | .key as $type | .value[] |
+    select(.name == "events" or .name == "billing" or .source == "events" or .source == "billing") |
+    .settings.type // .depends_on]')" \
+    "$(jq -cn '["rabbitmq_exchange.events", "rabbitmq_queue.mail"] as $both |
+        ["topic", $both, $both, $both[1:]]')" "Terraform gets the objects, but not another team's"
+is "$("$lilyq" plan -o terraform | jq '[.resource[] | path(.[][])] | length - (unique | length)')" 0 \
+    'each under a label of its own'
+is "$("$lilyq" plan -o terraform | jq -c '.resource - (.resource | map(select(tostring | test("events|billing"))))')" \
+    "$("$lilyq" plan -o terraform entries.ini | jq -c .resource)" "and the entries' resources stay"
+is "$("$lilyq" plan -o kubernetes --cluster rabbit | jq -c '[.items[].spec |
+    select((.name // .source) | test("events|billing")) | .type // .routingKey]')" \
+    '["topic","invoice.*","#.refund","paid"]' 'Kubernetes gets them too'
+write '[exchange:a@b]' 'type = topic' '[bindings:mail]' 'exchange_name = a/b' "${events[2]}"
+run "$lilyq" plan -o terraform
+is "$status $(grep -c Terraform "$err_file")" '2 2' 'names that the provider cannot manage are refused'
+
+cp all.ini lilyq.ini
+# may ROLE [FILE...]: what the role may do with the two exchanges.
+may() {
+    "$lilyq" permissions -q --role "$@" | jq -r '.permissions[0] as $role | [("events", "billing") as $name |
+        ("configure", "write", "read") as $kind | select($name | test($role[$kind])) |
+        "\($kind):\($name)"] | join(" ")'
+}
+is "$(may deployer)" 'configure:events read:events read:billing' 'the deployer may declare and bind'
+is "$(may deployer all.ini billing.txt)" "$(may deployer)" 'also beside a file that is left out'
+is "$(may migrator)" 'configure:events write:events read:events read:billing' 'so may the migrator'
+is "$(may publisher)" 'write:events' 'the publisher may write to the own exchange'
+is "$(may consumer)$(may operator)$(may viewer)" '' 'the other roles need nothing'
+
+is "$(further --only mail) $(further --only post)" "$(further) []" "'--only' takes an entry's bindings"
+for command in 'explain mail' policies alerts; do
+    read -ra words <<<"$command"
+    run "$lilyq" "${words[@]}"
+    is "$status $out" "0 $("$lilyq" "${words[@]}" entries.ini 2>/dev/null)" "$command is not affected"
+done
+
+run "$lilyq" diff --against saved.txt
+exits 0 'a saved plan has the sections'
+sed -i 's/#.refund/#.credit/' lilyq.ini
+for earlier in saved.txt all.ini; do
+    run "$lilyq" diff --against $earlier
+    like "$status $out" '^3 .*\+ binding.*#.credit.*- binding.*#.refund' "a new key differs from $earlier"
+    run "$lilyq" diff --against $earlier entries.ini
+    like "$status $out" "^3 .*- exchange 'events'.*- binding.*paid" 'and so does a file without sections'
+done
+run "$lilyq" apply saved.txt
+like "$status $err" '^4 .*#.credit' 'apply refuses the former plan'
+
+"$lilyq" plan -o definitions all.ini |
+    jq '.exchanges += [{name: "billing", type: "direct", durable: true}] |
+        .queues += [{name: "other", durable: true}] | .policies = []' >export.txt
+run "$lilyq" diff --definitions export.txt --owns-vhost all.ini
+like "$status $out" "^0 .*\* queue 'other'" "'--owns-vhost' claims no unrelated queue, as for entries alone"
+run "$lilyq" diff --definitions export.txt --owns-vhost entries.ini routes.txt
+like "$status $out" "^3 .*- queue 'other'" 'but does with a definitions file'
+
+# --- import --------------------------------------------------------------------
+
+jq '.bindings += ([range(900) | "key.\(.)"] + ["", "a ;b", "\"", "é\n", "$a"] |
+        map({source: "many", destination: "post", destination_type: "queue", routing_key: .})) +
+    [{source: "amq.headers", destination: "mail", destination_type: "queue", arguments: {a: 1}}] |
+    .exchanges += [{name: "many", type: "topic", durable: true}]' export.txt >broker.txt
+"$lilyq" import -q --definitions broker.txt >imported.ini
+is "$(further imported.ini | jq -c sort)" "$(jq -c '[.bindings[] |
+    select(.source | test("^(events|billing|many)$")) | [.source, .routing_key]] | sort' broker.txt)" \
+    'import writes every further binding, whatever its key'
+has "$(tr -d '#\n' <imported.ini)" "binding to 'amq.headers' with '' has arguments" \
+    'and names a binding that no section can have'
+has "$(<imported.ini)" $';[exchange:events]\n;type = topic' 'an exchange that no owner lists is a comment'
+
+# --- lily.toml -----------------------------------------------------------------
+
+mkdir service
+cd service || bail_out 'no directory'
+printf '%s\n' '[[rabbitmq.topology.queues]]' 'name = "mail"' 'exchange_name = "office"' \
+    'routing_key = "invoices"' "${limits[@]}" >lily.toml
+cp ../sections.txt lilyq.ini
+is "$(further)" "$(further ../all.ini)" 'sections bind an entry of lily.toml'
+cp lily.toml ../old.toml
+run "$lilyq" diff --against ../old.toml
+like "$status $err" '^0 .*settings of lilyq.ini count for' 'and count for an earlier lily.toml too'
+printf '%s\n' "${direct[@]}" "${events[@]:0:2}" 'routing_keys = ""' >lilyq.ini
+run "$lilyq" plan --fail-on warning
+like "$status $err" '^3 lilyq.ini:3: warning: LQ075' 'an empty key fails for Lily'
+sed -i '$i ; lilyq:ignore LQ075 no such message is sent' lilyq.ini
+run "$lilyq" plan --fail-on warning
+exits 0 'unless a comment accepts it'
+cat ../sections.txt >>lily.toml
+run "$lilyq" plan
+like "$status $err" '^2 .*this section belongs in' 'in lily.toml itself, the sections are refused'
+
+done_testing
