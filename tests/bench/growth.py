@@ -1,4 +1,4 @@
-"""Limits the CPU time and the memory that ten times the definitions take, without a broker."""
+"""Limits the CPU time and the memory that ten times the topology takes, without a broker."""
 
 import json
 from pathlib import Path
@@ -147,4 +147,33 @@ def references(bench: Bench) -> None:
         bench.growth(ROUNDS, Job(name, runs[0]), runs[1])
 
 
-PARTS = (lint, copies, references)
+def subscribers(bindings: int, entries: int) -> str:
+    """Return INI with further bindings: ten patterns in a section, ten sections an exchange."""
+    lines = ["[defaults]", "exchange_name = shop"]
+    lines += [f"retention.{role}_max_{unit} = 1000000000" for unit in ("messages", "bytes")
+              for role in ("main", "retry_bucket", "dead_letter")]
+    for number in range(entries):
+        lines += [f"[queue:jobs{number}]", f"routing_key = jobs{number}"]
+    for number in range(bindings // 10):
+        if number % 10 == 0:
+            lines += [f"[exchange:events{number // 10}]", "type = topic"]
+        lines += [f"[bindings:jobs{number % entries}]", f"exchange_name = events{number // 10}",
+                  "routing_keys = " + ", ".join(f"kind{number}.part{i}.*" for i in range(10))]
+    return "\n".join(lines) + "\n"
+
+
+def sections(bench: Bench) -> None:
+    """Measure further bindings, spread over many entries and on a single entry."""
+    largest = timing.size(50_000, 200)
+    for shape, per_entry in ("ten for each entry", 10), ("all for one entry", largest):
+        for size in largest, largest // 10:
+            Path(f"{size}.ini").write_text(subscribers(size, max(1, size // per_entry)))
+            timing.save(f"{size}.json", bench.program, "plan", "-qo", "definitions", f"{size}.ini")
+        for words in "plan -q {0}.ini", "lint {0}.ini", "diff --definitions {0}.json {0}.ini":
+            # releases up to 1.2.0 refuse the sections
+            job = Job(f"{words.split()[0]}, {largest} further bindings, {shape}",
+                      command(words.format(largest)), compared=False)
+            bench.growth(ROUNDS, job, command(words.format(largest // 10)))
+
+
+PARTS = (lint, copies, references, sections)
