@@ -1,4 +1,4 @@
-"""Cases of guide.t that give each command the guide's directory of entries and bindings."""
+"""Cases of guide.t that give each command a directory of entries, sections and definitions."""
 
 import json
 import re
@@ -7,13 +7,15 @@ from harness import broker
 
 import guide_text
 from guide_reader import ADMINISTRATOR, Reader
-from guide_routes import LIMITS, ROUTES, SUBSCRIBER
+from guide_routes import LIMITS, SUBSCRIBER
 
+ROUTES, RECIPE = (text for heading, text in guide_text.page_blocks("lilyq-definitions.5")
+                  if heading == "Definitions beside entries")
 QUEUE, DLQ = "mail.invoices", "mail.invoices.dlq.v2"
 # For each command, in this order: the arguments before the directory, and a part of the output.
 RUNS = {
     "plan": ("-o tree", "billing"),
-    "lint": ("--ignore LQ065", "0 errors"),
+    "lint": ("", "0 errors"),
     "apply": ("", "existing"),
     "diff": ("", "in sync"),
     "sync": ("--yes", "in sync"),
@@ -73,6 +75,23 @@ def every_command_takes_the_directory(shop):
     assert reader.holds(QUEUE) == [0, 1]
 
 
+def definitions_beside_entries(shop):
+    """Follow the recipe of lilyq-definitions(5), with an entry that has no sections."""
+    reader = subscriber(shop)
+    entry = SUBSCRIBER[SUBSCRIBER.index("; lilyq:ignore"):]
+    reader.write("topology/lilyq.ini", f"[broker]\nowner = mail\n{entry}{LIMITS}")
+    reader.prepare(" && ".join(RECIPE.splitlines()))
+    reader.publish(2, "billing", "invoices")
+    assert reader.holds(QUEUE) == [0, 1]
+    for command in "plan", "apply", "diff", "sync":
+        status, screen = reader.at_terminal(f"lilyq {command}")
+        assert status == 2 and "no lilyq.ini here" in screen, (command, status, screen)
+
+    reader.edit("topology/routes.json", "routing_key", "routing-key")
+    status, screen = reader.at_terminal(RECIPE.splitlines()[0])
+    assert status == 3 and "routing-key" in screen, (status, screen)
+
+
 def a_directory_without_entries(shop):
     reader = Reader(shop)
     reader.write("topology/definitions.json", json.dumps({"exchanges": [], "queues": [
@@ -91,8 +110,7 @@ def permissions_for_the_directory(shop):
     path = f"permissions/{shop.vhost.name}/{shop.user}"
     patterns = {kind: printed[kind] for kind in ("configure", "write", "read")}
     broker.api("PUT", path, patterns)
-    shop.run("apply topology", 5, "billing")
-    patterns["read"] += "|^billing$"
+    shop.run("apply topology", 5, "mail")
     patterns["write"] += "|^mail$"
     broker.api("PUT", path, patterns)
     shop.run("apply topology")
@@ -106,10 +124,12 @@ def comparing_the_directory_with_a_branch(shop):
     reader.commit()
     reader.prepare("git branch -M main")
     reader.prepare(recipe)
-    reader.edit("topology/routes.json", "invoice.refunded", "invoice.sent")
+    reader.edit("topology/routes.json", "invoices", "reminders")
+    reader.edit("topology/lilyq.ini", "#.refund", "#.credit")
     status, screen = reader.at_terminal(recipe)
-    assert status == 3 and "invoice.sent" in screen and "invoice.paid" not in screen, screen
+    assert status == 3 and "reminders" in screen and "#.credit" in screen, screen
+    assert "invoice.paid" not in screen, screen
 
 
-CASES = [every_command_takes_the_directory, a_directory_without_entries,
+CASES = [every_command_takes_the_directory, definitions_beside_entries, a_directory_without_entries,
          permissions_for_the_directory, comparing_the_directory_with_a_branch]

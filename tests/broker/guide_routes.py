@@ -6,7 +6,7 @@ from guide_reader import DONE, ENTRY, IN_SYNC, SECTIONS, Reader
 
 LIMITS = ENTRY[ENTRY.index("retention."):]
 SAME_EVENT = "Two services get the same event"
-SUBSCRIBER, ROUTES, THEIR_ROUTES = SECTIONS[SAME_EVENT].files
+SUBSCRIBER, THEIR_SECTIONS = SECTIONS[SAME_EVENT].files
 
 
 def retry(reader, exchange, queue):
@@ -24,8 +24,7 @@ def check_services_hold(reader, *expected):
 
 def subscribe(reader):
     """Follow the recipe as the service mail."""
-    reader.write("topology/lilyq.ini", SUBSCRIBER + LIMITS)
-    reader.write("topology/routes.json", ROUTES)
+    reader.write("lilyq.ini", SUBSCRIBER + LIMITS)
     reader.follow(SAME_EVENT, DONE, IN_SYNC, part=slice(2))
     check_subscription(reader)
 
@@ -46,13 +45,11 @@ def the_same_event_from_a_topic_exchange(shop):
     subscribe(reader)
     reader.publish(1, "billing", "invoice.sent")
     check_services_hold(reader, [], [0])
-    reader.publish(1, "billing", "invoice.refunded")
-    check_services_hold(reader, [0], [0])
-    for command in "plan", "apply", "diff", "sync":
-        status, screen = reader.at_terminal(f"lilyq {command}")
-        assert status == 2 and "no lilyq.ini here" in screen, (command, status, screen)
+    for key in "invoice.sent", "eu.shop.refund", "order.placed":
+        reader.publish(1, "events", key)
+    check_services_hold(reader, [0, 0], [])
 
-    reader.edit("topology/routes.json", "invoice.refunded", "invoice.*")
+    reader.edit("lilyq.ini", "routing_keys = invoice.paid", "routing_keys = invoice.*")
     reader.follow(SAME_EVENT, DONE, IN_SYNC, part=slice(2))
     check_subscription(reader)
     reader.publish(1, "billing", "invoice.sent")
@@ -61,24 +58,30 @@ def the_same_event_from_a_topic_exchange(shop):
 
 def the_same_event_as_another_entry(shop):
     reader = Reader(shop)
-    theirs = SUBSCRIBER.replace("mail", "ledger") + LIMITS
-    reader.write("ledger/topology/lilyq.ini", theirs.replace("name = ledger", "name = billing"))
-    reader.prepare("lilyq apply ledger/topology")
+    theirs = ("[broker]\nowner = ledger\n[queue:ledger.invoices]\nexchange_name = ledger\n"
+              f"routing_key = invoice.paid\nretry_attempts = 3\n{LIMITS}")
+    reader.write("ledger.ini", theirs.replace("name = ledger", "name = billing"))
+    reader.prepare("lilyq apply ledger.ini")
     subscribe(reader)
     retry(reader, "billing", "ledger.invoices")
     check_services_hold(reader, [0], [0])
 
     reader.publish(3, "billing", "invoice.paid")
-    reader.write("ledger/topology/lilyq.ini", theirs)
-    reader.write("ledger/topology/routes.json", THEIR_ROUTES)
-    reader.adapted = {"topology": "ledger/topology"}
+    reader.write("lilyq.ini", theirs + THEIR_SECTIONS)
     reader.follow(SAME_EVENT, IN_SYNC, part=slice(2, None))
     check_services_hold(reader, [0, 1, 2], [0, 1, 2])
     check_subscription(reader)
-    reader.publish(1, "billing", "invoice.refunded")
-    check_services_hold(reader, [0], [])
     retry(reader, "ledger", "ledger.invoices")
     check_services_hold(reader, [], [0])
+
+
+def the_readme_s_further_bindings(shop):
+    reader = Reader(shop)
+    reader.write("lilyq.ini", "".join(SECTIONS["A first topology"].files))
+    reader.prepare("lilyq plan --fail-on warning && lilyq apply && lilyq diff")
+    for key in "order.placed", "eu.shop.refund", "invoice.paid":
+        reader.publish(1, "amq.topic", key)
+    assert reader.holds("orders.created") == [0, 0]
 
 
 def change_route(shop, exchange, key):
@@ -114,4 +117,4 @@ def a_new_exchange(shop):
 
 
 CASES = [the_same_event_as_another_entry, a_new_exchange, a_new_routing_key,
-         the_same_event_from_a_topic_exchange]
+         the_same_event_from_a_topic_exchange, the_readme_s_further_bindings]

@@ -47,11 +47,14 @@ lilyq-whole-file.7 whole.json "queues" --whole-file
 END
 
 { shown lilyq-guide.7 '[queue:mail' && grep ^retention readme.ini; } >mail.ini
-shown lilyq-guide.7 invoice.refunded >routes.json
-passes "the guide's subscriber" mail.ini routes.json --ignore LQ065
-sed 's/= mail$/= ledger/' mail.ini >ledger.ini
-shown lilyq-guide.7 '"ledger"' >routes.json
-passes "the guide's other service" ledger.ini routes.json
+passes "the guide's subscriber" mail.ini
+sed -n '/^; lilyq:ignore/,$p' mail.ini >entry.ini
+{ sed s/mail/ledger/ entry.ini && shown lilyq-guide.7 '[bindings:ledger'; } >ledger.ini
+passes "the guide's other service" ledger.ini
+shown lilyq-definitions.5 '"billing"' >routes.json
+passes 'the definitions beside an entry' entry.ini routes.json --ignore LQ065:billing
+shown lilyq.ini.5 '[exchange:events]' >sections.ini
+passes 'the sections of lilyq.ini(5)' readme.ini sections.ini
 
 {
     sed '/main_max_messages/i [defaults]' readme.ini

@@ -218,16 +218,18 @@ is "$(section lilyq-diff.7 CODES | sed -n 's/^\.It Li //p' | tr -d ' ' |
     tr , '\n' | grep -E '^[a-z].*-' | sort)" "$(program_codes)" \
     'lilyq-diff(7) has each of them once'
 
-# The keys of a page, each as "NAME: what it accepts; its default".
+# The keys of a section of lilyq.ini(5), each as "NAME: what it accepts; its default".
 manual_keys() {
-    section lilyq.ini.5 'QUEUE KEYS' | awk '
+    section lilyq.ini.5 "$1" | awk '
         /^\.It Cm / { name = $3; next }
         name { print name ": " $0; name = "" }' |
         sed -E 's/Identity/1 to 200 bytes of text/
             s/Boolean/true or false/
             s/(Integer|Number), //
             s/One of ([a-z_]+), ([a-z_]+);/\1 or \2;/
+            s/One of ([a-z_, ]+), ([a-z_]+);/\1 or \2;/
             s/One of //
+            s/A list/text/
             s/9223372036854775807/2^63-1/
             s/milliseconds/millis/
             s/no default/none/
@@ -244,7 +246,11 @@ program_keys() {
 }
 run "$lilyq" keys
 exits 0 "'keys' succeeds"
-is "$(manual_keys | sort)" "$(program_keys '[queue:NAME]' <"$out_file" | sort)" \
+is "$(manual_keys 'FURTHER BINDINGS' | sort)" \
+    "$({ program_keys '[exchange:NAME]' <"$out_file" &&
+        program_keys '[bindings:NAME]' <"$out_file"; } | sort)" \
+    'lilyq.ini(5) has the keys of further bindings'
+is "$(manual_keys 'QUEUE KEYS' | sort)" "$(program_keys '[queue:NAME]' <"$out_file" | sort)" \
     'lilyq.ini(5) has the keys of a queue with their ranges and defaults'
 is "$(section lilyq.ini.5 'BROKER KEYS' | sed -n 's/^\.It Cm //p' | sort)" \
     "$(program_keys '[broker]' <"$out_file" | sed 's/:.*//' | sort)" \
