@@ -181,7 +181,7 @@ struct lq_lint_settings {
     /* struct lq_lint_finding: what lint/vhost.h finds in the entries' queues */
     struct lq_array shared;
     bool has_sections; /* the input has [exchange:NAME] or [bindings:NAME] */
-    struct lq_array of_sections; /* the same of lq_section_findings() */
+    struct lq_array of_sections; /* the result of lq_section_findings() */
 };
 
 /* One thing that a rule found. */
@@ -202,7 +202,7 @@ struct lq_lint_finding {
     size_t order;              /* its number in the order of finding */
     const char *vhost;         /* in a report on several; or NULL */
     const char *external; /* the undefined object that LQ065 names; or NULL */
-    /* That it is about, and whose comments may accept it; or NULL. */
+    /* The section that it is about, whose comments may accept it; or NULL. */
     const struct lq_route_section *section;
 };
 

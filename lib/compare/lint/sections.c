@@ -28,8 +28,7 @@ static void add(struct section_lint *lint,
     lq_array_add(&lint->findings, &finding, lint->arena);
 }
 
-/* Adds LQ044 for a `name` at a line. `subject` precedes it, and `why` follows.
- */
+/* Adds LQ044 for `name`, between `subject` and `why`; none without `why`. */
 static void add_literal(struct section_lint *lint,
                         const struct lq_route_section *section, unsigned line,
                         const char *subject, const char *name, const char *why)
