@@ -11,6 +11,7 @@ from guide_routes import LIMITS, SUBSCRIBER
 
 ROUTES, RECIPE = (text for heading, text in guide_text.page_blocks("lilyq-definitions.5")
                   if heading == "Definitions beside entries")
+WITHOUT_SECTIONS = "[broker]\nowner = mail\n" + SUBSCRIBER[SUBSCRIBER.index("; lilyq:ignore"):]
 QUEUE, DLQ = "mail.invoices", "mail.invoices.dlq.v2"
 # For each command, in this order: the arguments before the directory, and a part of the output.
 RUNS = {
@@ -40,11 +41,11 @@ CALLS = [{"id": 1, "method": "initialize", "params": {"protocolVersion": "2025-0
           "params": {"name": "list_dead_letters", "arguments": {}}}]
 
 
-def subscriber(shop):
-    """Return a reader who has the guide's directory, and has not deployed it."""
+def subscriber(shop, text=SUBSCRIBER):
+    """Return a reader who has a directory with that INI and ROUTES, and has not deployed it."""
     reader = Reader(shop)
     reader.channel.exchange_declare("billing", "topic", durable=True)
-    reader.write("topology/lilyq.ini", SUBSCRIBER + LIMITS)
+    reader.write("topology/lilyq.ini", text + LIMITS)
     reader.write("topology/routes.json", ROUTES)
     return reader
 
@@ -76,10 +77,8 @@ def every_command_takes_the_directory(shop):
 
 
 def definitions_beside_entries(shop):
-    """Follow the recipe of lilyq-definitions(5), with an entry that has no sections."""
-    reader = subscriber(shop)
-    entry = SUBSCRIBER[SUBSCRIBER.index("; lilyq:ignore"):]
-    reader.write("topology/lilyq.ini", f"[broker]\nowner = mail\n{entry}{LIMITS}")
+    """Follow the recipe of lilyq-definitions(5)."""
+    reader = subscriber(shop, WITHOUT_SECTIONS)
     reader.prepare(" && ".join(RECIPE.splitlines()))
     reader.publish(2, "billing", "invoices")
     assert reader.holds(QUEUE) == [0, 1]
@@ -105,12 +104,13 @@ def a_directory_without_entries(shop):
 
 def permissions_for_the_directory(shop):
     """Extend the printed patterns as lilyq-permissions(1) says."""
-    reader = subscriber(shop)
+    reader = subscriber(shop, WITHOUT_SECTIONS)
     printed, = json.loads(output_of(reader, "permissions --role deployer topology"))["permissions"]
     path = f"permissions/{shop.vhost.name}/{shop.user}"
     patterns = {kind: printed[kind] for kind in ("configure", "write", "read")}
     broker.api("PUT", path, patterns)
-    shop.run("apply topology", 5, "mail")
+    shop.run("apply topology", 5, "billing")
+    patterns["read"] += "|^billing$"
     patterns["write"] += "|^mail$"
     broker.api("PUT", path, patterns)
     shop.run("apply topology")
