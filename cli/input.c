@@ -504,6 +504,30 @@ static void skip_sections(const struct invocation *invocation, const char *ini,
 }
 
 /*
+ * Skips the current directory, but not its files that options name. They are
+ * read anyway, and an export would take long to plan.
+ */
+static void skip_directory(const struct invocation *invocation,
+                           struct loading *loading)
+{
+    const struct options *const given = &invocation->options;
+
+    skip_file(invocation, "./", loading);
+    for (size_t i = 0; i < given->count; ++i) {
+        if (given->values[i].row->kind != OPTION_INPUT_FILE) {
+            continue;
+        }
+        const char *const slash = strrchr(given->values[i].text, '/');
+        const char *const name = slash ? slash + 1 : given->values[i].text;
+
+        if (exists(name) && !is_unnamed(invocation, name)) {
+            skip_file(invocation, lq_format(invocation->arena, "!%s", name),
+                      loading);
+        }
+    }
+}
+
+/*
  * Skips the default files that are not loaded. Beside entries, any other file
  * here may have their further bindings.
  */
@@ -520,7 +544,7 @@ static void name_skipped_files(const struct invocation *invocation,
         skip_file(invocation, DEFINITIONS_FILE, loading);
     }
     if (input_has_entries(invocation)) {
-        skip_file(invocation, "./", loading);
+        skip_directory(invocation, loading);
     }
 }
 

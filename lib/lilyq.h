@@ -224,7 +224,7 @@ enum lilyq_option {
      * add to the loaded entries: definitions that bind a queue or an entry's
      * exchange without declaring it, and INI with [exchange:NAME] or
      * [bindings:NAME] and no entry. Such a file counts only if the broker has
-     * one of its routes */
+     * one of its routes. A later line "!PATH" leaves a file out of them */
     LILYQ_OPTION_SKIPPED_FILES,
     /* 0 or 1: the checks of lilyq_sync(), lilyq_migrate(), lilyq_prune() and
      * lilyq_apply() may read queues that an application may consume, also in a

@@ -271,6 +271,20 @@ has "$(tr -d '#\n' <imported.ini)" "binding to 'amq.headers' with '' has argumen
     'and names a binding that no section can have'
 has "$(<imported.ini)" $';[exchange:events]\n;type = topic' 'an exchange that no owner lists is a comment'
 
+# --- a file that an option names -------------------------------------------------
+
+mkdir named
+cp entries.ini named/lilyq.ini
+echo '{"exchanges": [], "queues": [], "bindings": [{"source": "amq.topic", "routing_key": "a",
+    "destination": "mail", "destination_type": "queue"}]}' | tee routes.txt >named/routes.json
+diff_in_named() {
+    (cd named && "$lilyq" diff --definitions "$1" 2>&1)
+}
+has "$(diff_in_named ../routes.txt)" 'routes.json is not read' 'diff warns of a file that only binds'
+for path in routes.json ./routes.json "$PWD/named/routes.json"; do
+    hasnt "$(diff_in_named "$path")" 'is not read' 'but not if an option names the file'
+done
+
 # --- lily.toml -----------------------------------------------------------------
 
 mkdir service

@@ -150,7 +150,10 @@ static bool has_line(const char *lines, const char *wanted,
                   lq_format(arena, "\n%s\n", wanted));
 }
 
-/* Puts the additions in a directory before `*first`, but for `known` paths. */
+/*
+ * Puts the additions in a directory before `*first`, but for the paths that
+ * `known` has on a line, with or without a '!'.
+ */
 static void read_directory(const struct lq_config *model, const char *directory,
                            const char *known, struct lq_arena *arena,
                            const struct lq_skipped_file **first)
@@ -169,6 +172,7 @@ static void read_directory(const struct lq_config *model, const char *directory,
         struct lq_skipped_file file = {lq_shown(arena, path), NULL, *first,
                                        true};
         if (!has_line(known, path, arena) &&
+            !has_line(known, lq_name_join(arena, "!", path), arena) &&
             read_addition(model, path, arena, &file)) {
             *first = lq_clone(arena, &file, sizeof(file));
         }
@@ -181,13 +185,18 @@ const struct lq_skipped_file *lq_skipped_read(const struct lq_wanted *wanted,
 {
     const struct lq_config *const model = wanted->config;
     const struct lq_skipped_file *first = NULL;
+    bool has_directory = false;
 
     for (const char *rest = paths; rest && *rest;) {
         const char *const path = lq_next_part(&rest, "\n", arena);
         struct lq_skipped_file file = {lq_shown(arena, path), NULL, first,
                                        false};
 
+        if (has_directory && *path == '!') {
+            continue;
+        }
         if (lq_ascii_has_suffix(path, "/")) {
+            has_directory = true;
             read_directory(
                 model, path,
                 lq_name_join(arena, lq_buffer_text(&model->entry_files), paths),
