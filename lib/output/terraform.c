@@ -220,8 +220,7 @@ static void check_sections(const struct lq_topology *topology,
     for (size_t i = 0; i < topology->exchange_count; ++i) {
         const struct lq_exchange *const at = &topology->exchanges[i];
 
-        if (!at->logical && at->ownership != LQ_EXTERNAL &&
-            strpbrk(at->name, "@/")) {
+        if (lq_is_defined_exchange(at) && strpbrk(at->name, "@/")) {
             lq_error(diags, at->place,
                      "exchange '%s' must not contain '@' or '/' for Terraform, "
                      "whose provider cannot manage such a name",

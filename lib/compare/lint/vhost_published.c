@@ -56,7 +56,7 @@ void lq_vhost_check_published(struct lq_vhost_lint *lint)
         const struct lq_exchange *const exchange = &plan->exchanges[i];
 
         if (plan->binding_count > lint->input->entries->binding_count &&
-            !exchange->logical && exchange->ownership != LQ_EXTERNAL &&
+            lq_is_defined_exchange(exchange) &&
             !lq_live_is_source(graph->live, exchange->name) &&
             !lq_map_get(&lint->faulty_exchanges, exchange->name)) {
             lq_vhost_report_at(

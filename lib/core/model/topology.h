@@ -239,6 +239,12 @@ lq_v2_part(const struct lq_topology *topology)
     return topology->entries ? topology->entries : topology;
 }
 
+/* Whether a section or a definitions file declares it, and no entry. */
+static inline bool lq_is_defined_exchange(const struct lq_exchange *exchange)
+{
+    return !exchange->logical && exchange->ownership != LQ_EXTERNAL;
+}
+
 /* Whether the input of a topology has a definitions file. */
 static inline bool lq_has_definitions(const struct lq_topology *topology)
 {

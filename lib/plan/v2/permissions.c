@@ -31,12 +31,6 @@ static bool is_declared(const struct collector *collector,
     return ownership == LQ_FRAMEWORK_MANAGED;
 }
 
-/* Whether an [exchange:NAME] declares it. */
-static bool is_of_section(const struct lq_exchange *exchange)
-{
-    return !exchange->logical && exchange->ownership != LQ_EXTERNAL;
-}
-
 static void add(struct collector *collector, enum lq_access access,
                 const char *name)
 {
@@ -167,7 +161,7 @@ enum lq_status lq_grants_collect(const struct lq_topology *topology,
     }
     for (size_t i = 0; role == LILYQ_PUBLISHER && i < topology->exchange_count;
          ++i) {
-        if (is_of_section(&topology->exchanges[i])) {
+        if (lq_is_defined_exchange(&topology->exchanges[i])) {
             add(&collector, LQ_WRITE, topology->exchanges[i].name);
         }
     }
@@ -312,8 +306,7 @@ static void add_alternative(struct lq_pattern *all,
     }
 }
 
-/* Returns `pattern` with what the objects of sections need of one permission.
- */
+/* Returns `pattern` with what the sections need of one permission. */
 static struct lq_pattern with_sections(struct lq_pattern pattern,
                                        const struct lq_topology *topology,
                                        enum lq_access access,
@@ -322,7 +315,7 @@ static struct lq_pattern with_sections(struct lq_pattern pattern,
     struct lq_array names = {.item_size = sizeof(const char *)};
 
     for (size_t i = 0; i < topology->exchange_count; ++i) {
-        if (is_of_section(&topology->exchanges[i])) {
+        if (lq_is_defined_exchange(&topology->exchanges[i])) {
             lq_array_add(&names, &topology->exchanges[i].name, arena);
         }
     }
