@@ -22,7 +22,7 @@
 extern "C" {
 #endif
 
-#define LILYQ_VERSION "1.2.0"
+#define LILYQ_VERSION "1.3.0"
 
 #define LILYQ_API __attribute__((visibility("default")))
 
