@@ -396,6 +396,18 @@ write "$unrouted | $alternate | $replaced | $(policy delay '^b' 0 '"dead-letter-
     {source: \"in\", destination: \"later\", destination_type: \"exchange\"}]"
 like "$(steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'.*set policy" \
     'no binding behind a new exchange binding waits for a TTL'
+
+# by_header VALUE: a filter that binds the exchange 'later' to 'in' for that value of a header
+by_header() {
+    echo ".bindings += [{source: \"in\", destination: \"later\", destination_type: \"exchange\", arguments: {kind: \"$1\"}}]"
+}
+
+headers="$unrouted | $alternate | .exchanges[0].type = \"headers\" | .exchanges += [{name: \"later\", type: \"fanout\"}] | $(by_header old)"
+deploy "$headers"
+write "$headers | $(by_header new) | $replaced | $(policy delay '^b' 0 '"dead-letter-exchange": "in", "message-ttl": 500') |
+    .bindings += [{source: \"later\", destination: \"b\"}]"
+like "$(steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'.*set policy" \
+    'also if that binding differs from a present binding only in its headers'
 for_all='.policies[]["apply-to"] = "all"'
 deploy "$unrouted | $(policy both '^(in|b)$' 0 '"alternate-exchange": "rest"') | $for_all"
 write "$unrouted | $replaced | $(policy both '^(in|b)$' 0 "$back, \"message-ttl\": 500") | $for_all |

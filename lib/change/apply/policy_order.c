@@ -2,6 +2,7 @@
 
 #include "core/base/text.h"
 #include "core/policy/risk.h"
+#include "core/state/planned.h"
 
 #include <stdlib.h>
 
@@ -324,21 +325,6 @@ static void sort_after_ttls(struct ttl_search *search,
     }
 }
 
-static bool has_exchange_binding(const struct lq_live *live,
-                                 const struct lq_live_binding *binding)
-{
-    for (size_t i = 0; i < live->bindings.count; ++i) {
-        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
-
-        if (at->to_exchange && lq_str_equal(at->source, binding->source) &&
-            lq_str_equal(at->destination, binding->destination) &&
-            lq_str_equal(at->routing_key, binding->routing_key)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /*
  * A new binding to an exchange takes messages from the alternate exchange of
  * its source, even if they then reach no queue. So no binding behind it waits.
@@ -347,6 +333,8 @@ static void follow_exchange_bindings(struct ttl_search *search,
                                      const struct lq_policies *present)
 {
     const struct lq_live *const after = search->graph.live;
+    struct lq_arena *const arena = search->graph.arena;
+    struct lq_binding_index existing = {present->live, {.arena = arena}};
 
     for (size_t i = 0; i < after->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(after, i);
@@ -363,7 +351,8 @@ static void follow_exchange_bindings(struct ttl_search *search,
             .in_force =
                 lq_policies_find(present, LQ_TARGET_EXCHANGE, at->source)};
 
-        if (next_exchange(&facts) && !has_exchange_binding(present->live, at)) {
+        if (next_exchange(&facts) &&
+            !lq_binding_index_find(&existing, lq_live_binding_id(at, arena))) {
             follow_route(search, at->destination, NULL);
         }
     }
