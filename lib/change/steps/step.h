@@ -119,7 +119,7 @@ static inline bool lq_lily_declares(const struct lq_logical *logical)
     "start the new release first, or first roll out topology_ownership = "     \
     "\"external\" with the present dead_letter_exchange and "                  \
     "dead_letter_routing_key, and 'manage_external = yes' in [broker] of "     \
-    "lilyq.ini; see lilyq-guide(7)"
+    "lilyq.ini; see lilyq-lily(7)"
 
 /* In order. Neighbours of one kind may be done together. */
 struct lq_steps {
