@@ -101,7 +101,7 @@ def a_managed_broker(shop):
     change_file(reader, '.lilyq_forget = ["provider-defaults"]')
     reader.follow(heading, *[(3, "raise the priority")] * 2)
     change_file(reader, ".policies[0].priority = 2")
-    reader.follow(heading, IN_SYNC, (0, "the files forget the policy"))
+    reader.follow(heading, IN_SYNC, (0, "the files accept this policy"))
     check_orders_arrive(reader)
     change_file(reader, "del(.lilyq_forget)")
     reader.follow(heading, FOUND, FOUND)

@@ -375,8 +375,8 @@ static const struct finding_row rows[] = {
          "take the name out of the file"},
     [LQ_FORGOTTEN_POLICY_IN_FORCE] =
         {"forgotten-policy-in-force", NOTE,
-         "the files forget the policy, so this is not counted as drift: ask "
-         "whoever has set it if the value does not suit"},
+         "the files accept this policy as somebody else's, so this is not "
+         "counted as drift: ask whoever has set it if the value does not suit"},
     [LQ_DEFINED_POLICY_DELETES] =
         {"defined-policy-deletes", NOTE,
          "the files have this policy, so it is not drift; lint lists "
