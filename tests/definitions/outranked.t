@@ -390,11 +390,14 @@ like "$(steps sync --whole-file d.json)" "operator policy 'ttl'[^;]*\$" 'and if 
 unrouted='.queues += [{name: "c"}] | .bindings = [{source: "rest", destination: "c"}]'
 replaced='.queues[2].arguments["x-max-priority"] = 2'
 alternate='.exchanges[0].arguments = {"alternate-exchange": "rest"}'
+# The policy with the TTL of 'b' waits for the new bindings of 'in', though its key does not lead there.
+late_ttl="$(policy delay '^b' 0 '"dead-letter-exchange": "amq.direct", "dead-letter-routing-key": "a", "message-ttl": 500') |
+    .bindings += [{source: \"amq.direct\", destination: \"in\", destination_type: \"exchange\"}]"
 deploy "$unrouted | $alternate"
-write "$unrouted | $alternate | $replaced | $(policy delay '^b' 0 '"dead-letter-exchange": "in", "message-ttl": 500') |
+write "$unrouted | $alternate | $replaced | $late_ttl |
     .exchanges += [{name: \"later\", type: \"fanout\"}] | .bindings += [{source: \"later\", destination: \"b\"},
     {source: \"in\", destination: \"later\", destination_type: \"exchange\"}]"
-like "$(steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'.*set policy" \
+like "$(steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'" \
     'no binding behind a new exchange binding waits for a TTL'
 
 # by_header VALUE: a filter that binds the exchange 'later' to 'in' for that value of a header
@@ -404,9 +407,9 @@ by_header() {
 
 headers="$unrouted | $alternate | .exchanges[0].type = \"headers\" | .exchanges += [{name: \"later\", type: \"fanout\"}] | $(by_header old)"
 deploy "$headers"
-write "$headers | $(by_header new) | $replaced | $(policy delay '^b' 0 '"dead-letter-exchange": "in", "message-ttl": 500') |
+write "$headers | $(by_header new) | $replaced | $late_ttl |
     .bindings += [{source: \"later\", destination: \"b\"}]"
-like "$(steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'.*set policy" \
+like "$(steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'" \
     'also if that binding differs from a present binding only in its headers'
 for_all='.policies[]["apply-to"] = "all"'
 deploy "$unrouted | $(policy both '^(in|b)$' 0 '"alternate-exchange": "rest"') | $for_all"
