@@ -114,16 +114,16 @@ def replace_by_hand(queues: int, messages: int) -> Sample:
 
 
 def longest_pause(queues: int, messages: int, one_connection: bool = False,
-                  millis: int | None = None) -> Sample:
+                  millis: int | None = None, old: str = "classic") -> Sample:
     """Return the longest pause of a consumer under --live, less its own delay in reconnecting.
 
-    Each queue has a backlog of `messages`, steady traffic, and a consumer. Each consumer has its
-    own connection, unless all share one.
+    Each queue has the type `old`, a backlog of `messages`, steady traffic, and a consumer. Each
+    consumer has its own connection, unless all share one.
     """
     names = [f"jobs{number}" for number in range(queues)]
     ledger = Ledger()
     with fixture() as test, contextlib.ExitStack() as running:
-        fill(test, names, messages, 1, "classic")
+        fill(test, names, messages, 1, old)
         consumers = [live_apps.Consumer(test.vhost, own[0], own, RECONNECT_DELAY, prefetch=100)
                      for own in ([names] if one_connection else [[name] for name in names])]
         for consumer in consumers:
@@ -134,7 +134,9 @@ def longest_pause(queues: int, messages: int, one_connection: bool = False,
             live_apps.await_consumers(test.vhost, queues)
             for consumer in consumers:
                 consumer.work = consumer.longest_pause = 0
-            run(test, "sync --live --yes", definitions(names, "quorum"), millis=millis)
+            run(test, "sync --live --yes", definitions(names, "quorum", revision=2), millis=millis)
+        queues_now = test.vhost.topology().queues
+        assert all(queues_now[name].get("revision") == 2 for name in names), queues_now
         broker.wait_until(lambda: all(ledger.ids(name) <= each.handled.keys()
                                       for each in consumers for name in each.queues),
                           "every message is handled")
@@ -244,7 +246,7 @@ def short_queues(bench: Bench) -> None:
 
 
 def live(bench: Bench) -> None:
-    """Time the longest pause of a consumer while --live goes from classic to quorum."""
+    """Time the longest pause of a consumer while --live replaces queues by quorum queues."""
     def measure(name: str, pause: Callable[[], Sample], goal: float) -> None:
         job = Job(f"--live, pause with {name}", pause, slack_seconds=PAUSE_SLACK)
         bench.measure(1, job)
@@ -255,6 +257,8 @@ def live(bench: Bench) -> None:
     queues = size(60, 2)
     measure(f"{queues} queues", partial(longest_pause, queues, 0), 5)
     measure(f"{BACKLOG} dead letters", partial(application_pause, BACKLOG), 3)
+    # The goal allows 7 s more, in which lilyq proves that the old queue is empty.
+    measure("an old quorum queue", partial(longest_pause, 1, 0, old="quorum"), 10)
 
 
 PARTS = (empty, backlog, live, many, short_queues)
