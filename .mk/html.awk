@@ -158,6 +158,7 @@ BEGIN {
         convert(page_at[i])
     write_page("index", "lilyq manual", description["lilyq.1"], "<main>\n" \
         named("The main job", "lilyq.ini.5 lilyq-plan.1 lilyq-apply.1 lilyq-diff.1") \
-        named("Overview and further tasks", "lilyq.1 lilyq-guide.7 lilyq-definitions.5") \
+        named("Overview and further tasks", "lilyq.1 lilyq-guide.7 lilyq-lily.7 " \
+            "lilyq-deploy.7 lilyq-incident.7 lilyq-definitions.5") \
         group("Other commands", "1$") group("Topics", "[57]$") group("Library", "3$") "</main>")
 }

@@ -69,8 +69,14 @@ def adopting_a_broker(shop):
     reader.prepare("lilyq apply && rm definitions.json")
     reader.follow("Adopting a running broker", DONE, (0, "adopt"))
     reader.edit("definitions.json", "order.*", "order.#")
-    reader.follow("DESCRIPTION", DONE, DONE, (0, "orders"), (0, "1 binding"), (3, "order.*"),
-                  IN_SYNC)
+    del reader.variables["LILYQ_URL"], reader.variables["LILYQ_MANAGEMENT_URL"]
+    reader.follow("DESCRIPTION", DONE, DONE)
+    assert {"LILYQ_URL", "LILYQ_MANAGEMENT_URL"} <= set(reader.variables)
+    for command, expected, says in (("plan -o tree --fail-on warning", 0, "orders"),
+                                    ("apply", 0, "1 binding"), ("diff", 3, "order.*"),
+                                    ("sync", *IN_SYNC)):
+        status, screen = reader.at_terminal(f"lilyq {command}")
+        assert status == expected and says in " ".join(screen.split()), (command, status, screen)
 
 
 def applying_a_reviewed_plan(shop):

@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# Every command of the README and of lilyq-guide(7), as it is written there.
+# Every command of the README and of the four guides, as it is written there.
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"

@@ -5,8 +5,8 @@ from harness import broker
 from guide_reader import ADMINISTRATOR, DONE, IN_SYNC, SECTIONS, Reader, consuming
 from guide_recipes import run_job
 
-HEADING = "A Lily service"
-SETTINGS, ENTRY = SECTIONS[HEADING].files
+SETUP, LATER_RELEASE = "Setting up", "A release or a rollback"
+SETTINGS, ENTRY = SECTIONS[SETUP].files
 QUEUE = "orders.created"
 FORMER_BUCKET, NEW_BUCKET = (f"{QUEUE}.retry.v2.{delay}ms" for delay in (1000, 300))
 # A release with other delays, another bound and another routing key.
@@ -26,17 +26,17 @@ def lily_team(shop, settings=SETTINGS):
 def a_lily_service_from_the_gate_to_a_rename(shop):
     reader = lily_team(shop)
     with reader.without_vhost():
-        reader.follow(HEADING, (0, FORMER_BUCKET), IN_SYNC, part=slice(2))
+        reader.follow(SETUP, (0, FORMER_BUCKET), IN_SYNC)
     reader.write("lily.toml", RELEASE)
     with consuming(shop, QUEUE) as handled:
-        reader.follow(HEADING, DONE, part=slice(2, 3))
+        reader.follow(LATER_RELEASE, DONE, part=slice(1))
         assert {FORMER_BUCKET, NEW_BUCKET} <= set(reader.queues())
         for key in QUEUE, "order.v2":
             reader.publish(1, "orders", key)
         broker.wait_until(lambda: len(handled) == 2, "both releases' messages are handled")
-        reader.follow(HEADING, IN_SYNC, part=slice(3, 4))
+        reader.follow(LATER_RELEASE, IN_SYNC, part=slice(1, 2))
         reader.edit("lily.toml", "main_max_messages = 50000", "main_max_messages = 60000")
-        reader.follow(HEADING, DONE, part=slice(4, 5))
+        reader.follow(LATER_RELEASE, DONE, part=slice(2, None))
     assert FORMER_BUCKET not in reader.queues()
     assert reader.queues()[QUEUE]["x-max-length"] == 60000
 
@@ -46,7 +46,7 @@ def a_lily_service_from_the_gate_to_a_rename(shop):
         status, screen = reader.at_terminal(f"lilyq {command}")
         assert status and "--rename" in screen and "renamed_from" not in screen, screen
     assert "'retire' in [broker] of lilyq.ini" in " ".join(screen.split()), screen
-    reader.follow(HEADING, IN_SYNC, part=slice(5, None))
+    reader.follow("Renaming an entry", IN_SYNC)
     assert QUEUE not in reader.queues() and reader.holds("orders.placed") == [0, 1, 2]
 
 

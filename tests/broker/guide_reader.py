@@ -1,4 +1,4 @@
-"""Follows the commands of the README and of lilyq-guide(7) on the test's broker."""
+"""Follows the commands of the README and of the guides on the test's broker."""
 
 import contextlib
 import json

@@ -1,5 +1,6 @@
-"""Cases of guide.t for a hotfix, and for the guide's other places to deploy."""
+"""Cases of guide.t for a hotfix, and for the platforms of lilyq-deploy(7)."""
 
+import argparse
 import json
 import re
 import shlex
@@ -7,8 +8,8 @@ import shlex
 from harness import broker
 
 import guide_text
-from guide_reader import (ADMINISTRATOR, DONE, FOUND, IN_SYNC, SECTIONS, Reader, mark_followed,
-                          write_definitions)
+from guide_reader import (ADMINISTRATOR, DONE, ENTRY, FOUND, IN_SYNC, SECTIONS, Reader,
+                          mark_followed, write_definitions)
 
 # The instructions of the image's last stage.
 IMAGE = dict(re.findall(
@@ -36,6 +37,30 @@ def run_job(reader, heading, job, secret):
                          {**secret, variable["name"]: str(reader.shop.directory)})
 
 
+def docker_run(reader, heading, command):
+    """Run the command of a `docker run`, with only the variables that it passes on."""
+    parser = argparse.ArgumentParser(allow_abbrev=False)
+    parser.add_argument("--rm", action="store_true")
+    parser.add_argument("-v", dest="volumes", action="append")
+    parser.add_argument("-e", dest="variables", action="append")
+    parser.add_argument("image", choices=["lilyq"])
+    parser.add_argument("words", nargs=argparse.REMAINDER)
+    docker, action, *arguments = shlex.split(command.text.replace("\\\n", ""))
+    options, unknown = parser.parse_known_args(arguments)
+    assert (docker, action, unknown) == ("docker", "run", []), command.text
+    assert options.volumes == [f"$PWD:{IMAGE['WORKDIR']}:ro"], options
+    assert "ENTRYPOINT" not in IMAGE
+    # Without `env -i`, the program would inherit the test's password.
+    variables = {name: reader.variables[name] for name in options.variables}
+    assignments = [f"{name}={value}" for name, value in variables.items()]
+    before = sorted(reader.files.rglob("*"))
+    result = reader.unattended(
+        ["env", "-i", f"PATH={reader.variables['PATH']}", *assignments, *options.words], variables)
+    assert sorted(reader.files.rglob("*")) == before, "the mount is read-only"
+    mark_followed(heading, command.text)
+    return result
+
+
 def administrator(shop, **members):
     """Return a reader who has a file, and may create its virtual host."""
     reader = Reader(shop)
@@ -52,6 +77,19 @@ def change_file(reader, program):
 def check_orders_arrive(reader):
     reader.publish(1, "shop", "order.new")
     assert reader.holds("orders") == [0]
+
+
+def the_container_image(shop):
+    reader, heading = Reader(shop), "THE CONTAINER IMAGE"
+    _build, apply, diff = SECTIONS[heading].commands
+    reader.write("lilyq.ini", ENTRY)
+    for command, expected in (diff, 3), (apply, 0), (diff, 0):
+        status, output = docker_run(reader, heading, command)
+        assert status == expected, (command.text, output)
+    # Only the management API shows a missing binding.
+    reader.channel.queue_unbind("orders.created", "orders", "orders.created")
+    status, output = docker_run(reader, heading, diff)
+    assert status == 3 and "1 missing" in output, output
 
 
 def a_laptop(shop):
@@ -173,7 +211,7 @@ def a_hotfix(shop):
 
 
 class Cluster:
-    """Runs the guide's Job and init container with the files of releases."""
+    """Runs the Job and the init container of lilyq-deploy(7) with the files of releases."""
 
     def __init__(self, reader):
         self.reader = reader
@@ -236,4 +274,5 @@ def a_former_pod_changes_no_argument(shop):
 
 
 CASES = [a_hotfix, a_former_pod_restores_what_was_removed, a_former_pod_changes_no_argument,
-         a_vhost_for_each_branch, a_laptop, a_compose_file, a_new_broker, a_managed_broker]
+         a_vhost_for_each_branch, a_laptop, a_compose_file, a_new_broker, a_managed_broker,
+         the_container_image]

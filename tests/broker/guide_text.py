@@ -1,4 +1,4 @@
-"""Finds the commands and the files that the README and lilyq-guide(7) show."""
+"""Finds the commands and the files that the README and the guides show."""
 
 import pathlib
 import re
@@ -8,7 +8,8 @@ from dataclasses import dataclass, field
 import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-# The recipes of lilyq-apply(1) that are followed like those of the guide.
+GUIDES = ["lilyq-guide.7", "lilyq-lily.7", "lilyq-deploy.7", "lilyq-incident.7"]
+# The recipes of lilyq-apply(1) that are followed like those of the guides.
 APPLY_RECIPES = {"Applying only what was reviewed", "Other retry delays"}
 
 
@@ -91,7 +92,8 @@ def sections():
     """Return the Section of each heading that shows a command or a file."""
     found = {}
     recipes = [block for block in page_blocks("lilyq-apply.1") if block[0] in APPLY_RECIPES]
-    for heading, text in (*readme_blocks(), *page_blocks("lilyq-guide.7"), *recipes):
+    guides = [block for page in GUIDES for block in page_blocks(page)]
+    for heading, text in (*readme_blocks(), *guides, *recipes):
         section = found.setdefault(heading, Section())
         if text.startswith(("[", ";", "# lilyq:ignore", "{", '"', "FROM ", "import ")):
             section.files.append(text)

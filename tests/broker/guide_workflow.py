@@ -1,4 +1,4 @@
-"""Cases of guide.t that run the guide's GitHub workflows, unedited, on a repository's commits."""
+"""Cases of guide.t that run the guides' GitHub workflows, unedited, on a repository's commits."""
 
 import contextlib
 import copy

@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# `make html` renders the whole manual, and man/README.md is the guide.
+# `make html` renders the whole manual, and the Markdown in man is that of the guides.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
@@ -70,6 +70,12 @@ See
 .Xr sh 1
 and
 .Sx A PART .
+Read
+.Dq Sx A PART ,
+and
+.Dq Its end
+in
+.Xr lilyq-old 7 .
 .Sh A PART
 .Bl -enum
 .It
@@ -105,9 +111,10 @@ is "$(dead_links new | grep -ci gone)" 2 'dead links would be noticed'
 
 # --- Markdown --------------------------------------------------------------------
 
-run "$root/.mk/html-markdown" lilyq-new.7
+run "$root/.mk/html-markdown" lilyq-new.7 lilyq-old.7:old.md
 is "$(sed '1d; /^$/d' "$out_file")" '# lilyq-new: this & that
-See lilyq-init(1), sh(1) and [A PART](#a-part).
+See lilyq-init(1), sh(1) and [A PART](#a-part). Read "[A PART](#a-part)", and '\
+'"[Its end](old.md#its-end)" in [lilyq-old(7)](old.md).
 ## A PART
 1. Type `a*b` or `sync --live`:
    ```
@@ -119,14 +126,46 @@ See lilyq-init(1), sh(1) and [A PART](#a-part).
 | --- | --- |
 | `a\|b` | c |' 'Markdown has links, nested lists, code and tables'
 
-run "$root/.mk/html-markdown" "$root/man/lilyq-guide.7"
-same "$root/man/README.md" "$out_file" "man/README.md is current: else run 'make man/README.md'"
+mkdir man
+run make -C "$root" markdown MARKDOWN_DIR="$tmp/man"
+exits 0 'make markdown succeeds'
+is "$(cd man && echo *)" "$(cd "$root/man" && echo *.md)" 'and writes each Markdown file of man'
+for file in man/*; do
+    same "$root/$file" "$file" "$file is current: else run 'make markdown'"
+done
+
+# Prints each link of the files that leads to no Markdown file among them, or to no heading.
+dead_markdown_links() {
+    awk '
+        FNR == 1 { exists[FILENAME]; directory = FILENAME; sub(/[^\/]*$/, "", directory) }
+        /^ *```/ { code = !code }
+        !code && sub(/^#+ /, "") {
+            anchor = tolower($0)
+            gsub(/[^a-z0-9_ -]/, "", anchor)
+            gsub(/ /, "-", anchor)
+            exists[FILENAME "#" anchor]
+        }
+        {
+            for (rest = $0; match(rest, /\]\([^)]*\)/); rest = substr(rest, RSTART + RLENGTH)) {
+                to = substr(rest, RSTART + 2, RLENGTH - 3)
+                to = (to ~ /^#/ ? FILENAME : directory) to
+                if (to ~ /^man\/.*\.md/)
+                    linked[to] = FILENAME
+            }
+        }
+        END { for (to in linked) if (!(to in exists)) print linked[to] " links to " to }' "$@"
+}
+
+cp "$root/README.md" .
+is "$(dead_markdown_links README.md man/*)" '' 'every link to a guide or its heading resolves'
+echo '[a](man/gone.md) [b](man/README.md#gone)' >>README.md
+is "$(dead_markdown_links README.md man/* | grep -c gone)" 2 'dead links would be noticed there too'
 
 /usr/bin/python3 -c 'import markdown_it' 2>/dev/null || {
-    skip 'man/README.md renders as the guide does' 'python3-markdown-it is not installed'
+    skip 'the Markdown renders as the guides do' 'python3-markdown-it is not installed'
     done_testing
 }
-/usr/bin/python3 - "$root/man/README.md" $site/lilyq-guide.7.html <<'END' || bail_out 'no Markdown'
+cat >render.py <<'END'
 import html
 import pathlib
 import re
@@ -148,10 +187,14 @@ save("blocks", re.findall("<pre>(.*?)</pre>", rendered, re.S))
 save("displays", [block or re.sub(r"\s+", " ", line) for block, line in re.findall(
     '<pre>(.*?)</pre>|<div class="Bd Bd-indent"><code class="Li">(.*?)</code></div>', page, re.S)])
 END
-ok 'the guide has displays' test -s displays
-same blocks displays 'the code blocks are those displays'
-is "$(grep -c '<h1>' rendered)" 1 'there is one title'
-is "$(sed '1d; /<pre>/,/<\/pre>/d' rendered | grep -E '@(list|item|cell|body|end)|&amp;#|\*\*|`')" '' \
-    'no markup shows in the text'
+for file in man/*; do
+    page=$(sed -n '1s,.* man/\([^ ]*\) .*,\1,p' "$file")
+    /usr/bin/python3 render.py "$file" "$site/$page.html" || bail_out "$file does not render"
+    ok "$page has displays" test -s displays
+    same blocks displays "the code blocks of $file are those displays"
+    is "$(grep -c '<h1>' rendered)" 1 'there is one title'
+    is "$(sed '1d; /<pre>/,/<\/pre>/d' rendered |
+        grep -E '@(list|item|cell|body|end)|&amp;#|\*\*|`')" '' 'no markup shows in the text'
+done
 
 done_testing

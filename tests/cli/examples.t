@@ -1,7 +1,7 @@
 #!/bin/bash
 #
 # The files that init, the demo and the documents show pass the check that they advise.
-# tests/broker/guide.t also runs the guide's own commands on them.
+# tests/broker/guide.t also runs the guides' own commands on them.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
@@ -58,20 +58,20 @@ passes 'the sections of lilyq.ini(5)' readme.ini sections.ini
 
 {
     sed '/main_max_messages/i [defaults]' readme.ini
-    shown lilyq-guide.7 '[broker:staging]'
-    shown lilyq-guide.7 '[defaults:staging]'
+    shown lilyq-deploy.7 '[broker:staging]'
+    shown lilyq-deploy.7 '[defaults:staging]'
 } >environments.ini
 for name in staging production; do
-    passes "the guide's $name" environments.ini --env $name
+    passes "$name of lilyq-deploy(7)" environments.ini --env $name
 done
 
 comment=$(sed -n 's/^\.Dl \(# lilyq:ignore\)/\1/p' "$root/man/lilyq-guide.7")
 sed "1c $comment" readme.ini >accepted.ini
 passes "the guide's comment in INI" accepted.ini
 
-shown lilyq-guide.7 '[[rabbitmq' >lily.toml
-shown lilyq-guide.7 manage_external >lilyq.ini
-passes "the guide's Lily service"
+shown lilyq-lily.7 '[[rabbitmq' >lily.toml
+shown lilyq-lily.7 manage_external >lilyq.ini
+passes 'the service of lilyq-lily(7)'
 sed -i -e "1i $comment" -e '/queue_type\|topology_ownership/d' lily.toml
 for form in "${forms[@]}"; do
     read -ra words <<<"$form"

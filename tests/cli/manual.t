@@ -52,7 +52,7 @@ done
 
 # A newcomer meets one way of working, wherever they begin.
 "$lilyq" --help >help.txt
-for file in help.txt "$root/README.md" "$man"/lilyq{.1,-guide.7}; do
+for file in help.txt "$root/README.md" "$man/lilyq.1"; do
     has "$(tr '\n' ' ' <"$file")" 'something must be replaced or removed' \
         "${file##*/} says when to use sync"
 done

@@ -14,7 +14,7 @@ is "$(tar -tvzf "$archive" --full-time | awk '{ print $2, $4, $5 }' | sort -u | 
     'all files have the same owner and time'
 mkdir empty
 tar -xzf "$archive" -C empty --strip-components=1 || bail_out 'the archive does not unpack'
-for file in man/man1/lilyq-{sync,init}.1 man/man7/lilyq-guide.7 \
+for file in man/man1/lilyq-{sync,init}.1 man/man7/lilyq-{guide,lily,deploy,incident}.7 \
     doc/lilyq/html/{index.html,manual.css,lilyq-sync.1.html,lilyq-guide.7.html} \
     {bash-completion/completions/lilyq,zsh/site-functions/_lilyq,fish/vendor_completions.d/lilyq.fish} \
     doc/lilyq/licences/{curl,glibc,jansson,libinih,librabbitmq,openssl,pcre2,tomlplusplus,zlib} \

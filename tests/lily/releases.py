@@ -1,4 +1,4 @@
-"""The recipes of lilyq-guide(7) for a Lily service, while Lily's publishers keep publishing.
+"""The recipes of lilyq-lily(7) for a Lily service, while Lily's publishers keep publishing.
 
 Every command must exit with 0, no consumer may exit, no publish may fail, and every confirmed
 job must succeed in the end.
@@ -13,7 +13,7 @@ import tomllib
 import lily
 
 REPLICAS = 2
-GUIDE = pathlib.Path(__file__).resolve().parents[2] / "man/lilyq-guide.7"
+GUIDE = pathlib.Path(__file__).resolve().parents[2] / "man/lilyq-lily.7"
 
 
 def managed(name=lily.CREATED, **keys):
@@ -183,9 +183,8 @@ def follow_example(service, example):
 
 
 def guide_works_as_written(service):
-    section = GUIDE.read_text().split(".Ss A Lily service\n")[1].split("\n.S")[0]
     ini, toml, installation, later_release, rollback, rename = re.findall(
-        r"(?ms)^\.Bd [^\n]*\n(.*?)^\.Ed", section)
+        r"(?ms)^\.Bd [^\n]*\n(.*?)^\.Ed", GUIDE.read_text())
     entry, = tomllib.loads(toml)["rabbitmq"]["topology"]["queues"]
     service.ini.write_text(ini)
     service.write(entry)
