@@ -8,6 +8,8 @@
 # and bad.codes and good.codes, if lint finds other codes than CODE, or than none.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+# shellcheck source=tests/lib/table.sh
+. "$root/tests/lib/table.sh"
 
 data=$root/tests/data/lint
 
@@ -120,25 +122,24 @@ is "$(sed -nE '/^\.It Cm LQ/{n;s/^\((error|warning|note)[,)].*/\1/p}' \
 
 # --- every claim about brokers has a test on brokers -----------------------------------
 
-# Where the test in tests/hazards has another name than the code.
-declare -A shown_by=([transient-deprecated]=transient-main
+# The script in tests/hazards for a rule has the rule's name, or is named here.
+# any-topology.t is the script for each code that it names as "CODE:".
+declare -A script_of=([transient-deprecated]=transient-main
     [policy-in-force]=policy-smaller-wins)
-for slug in dead-letter-{unroutable,cycle} delivery-limit-drops queue-expires \
-    {at-least-once,delayed-retry}-ignored messages-discarded \
-    waiting-{drops-head,consumed} dead-letter-{queue-unfed,copies} \
-    misspelt-argument policy-outranked delay-fans-out transient-dead-letter-queue \
-    header-ignored nack-not-counted age-by-segment; do
-    shown_by[$slug]=any-topology
+for rule in alternate-unroutable returns-at-once never-returns policy-unused publish-misrouted; do
+    script_of[$rule]=slips
 done
-for slug in alternate-unroutable returns-at-once never-returns policy-unused publish-misrouted; do
-    shown_by[$slug]=slips
-done
+table_runs "$root/tests/table" | awk '$2 == "hazards" { print $1 }' >scripts
+without_script=()
+while read -r code rule; do
+    script=hazards/${script_of[$rule]:-$rule}.t
+    ! grep -q "^[^#]*$code:" "$root/tests/hazards/any-topology.t" || script=hazards/any-topology.t
+    [[ -x $root/tests/$script ]] && grep -qxF "$script" scripts || without_script+=("$code")
+done < <(jq -r '.runs[0].tool.driver.rules[] | "\(.id) \(.name)"' "$out_file")
 not_shown=$(sed -n '/^It leaves out the codes/,/^\.S[hs] /p' "$root/man/lilyq-lint.7" |
     grep -oE 'LQ[0-9]{3}' | paste -s -d ' ')
-while read -r code slug; do
-    [[ $not_shown == *$code* ]] || ok "the hazard of $slug is shown" \
-        test -x "$root/tests/hazards/${shown_by[$slug]:-$slug}.t"
-done < <(sed -n 's/^\.It Cm LQ/LQ/p' "$root/man/lilyq-lint.7")
+is "${without_script[*]}" "$not_shown" \
+    'make check-hazards has a script for exactly the codes that lilyq-lint(7) does not leave out'
 is "$not_shown" \
     'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056 LQ063 LQ064 LQ065 LQ069 LQ075' \
     'only findings about the input and its limits, too old a version, or Lily, are not shown'

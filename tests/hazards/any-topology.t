@@ -77,7 +77,7 @@ is "$(findings)" 'LQ052:work.dlq LQ053:work.wait' 'lint finds both length limits
 messages publish '' work.wait 5 >/dev/null
 messages publish '' work.dlq 5 >/dev/null
 holds '3 2 2' 'three retries are early, three dead letters gone' work work.wait work.dlq
-is "$(messages gaps work.wait 1 reject)" 0 'a consumer gets a waiting message at once'
+is "$(messages gaps work.wait 1 reject)" 0 'LQ054: a consumer gets a waiting message at once'
 
 declare_topology <<END
 queue work
