@@ -98,7 +98,8 @@ api POST "bindings/$vhost/e/orders/q/one" '{"routing_key": "stray"}'
 on_broker sync --yes new.ini
 like "$status $err" "^3 .*sync deletes it only with '--owns-vhost --only one'" \
     'sync names the options that end what it has left'
-hasnt "$err" 'cannot end' 'and does not deny that'
+unlike "$err" 'sync keeps it|by hand' 'and does not deny that'
+has "${err##*$'\n'}" 'the advice above says how to end it' 'nor does its last line'
 on_broker sync --yes --owns-vhost --only one new.ini
 is "$status $(contents | jq 'any(.queues[]; .name == "two")')" '0 true' \
     'they end it, and leave the entry that shares the exchange'
