@@ -26,6 +26,8 @@ words='def route: .policies[0]; def delay: .policies[1]; def keep: .policies[2];
     def add(pattern; priority; keys): .policies += [{vhost: "/", name: "p\(.policies | length)",
         pattern: pattern, priority: priority, definition: keys}];
     def other(pattern; priority): add(pattern; priority; {"queue-version": 2});
+    def operator(pattern; keys): .parameters += [{vhost: "/", component: "operator_policy",
+        name: "o\(.parameters | length)", value: {pattern: pattern, "apply-to": "queues", definition: keys}}];
     def bind(source; key; to): .bindings[0] + {source: source, routing_key: key, destination: to};
     def as_arguments: def x: .definition | with_entries(.key |= "x-" + .);
         .queues[0].arguments = (route | x) | .queues[1].arguments = (delay | x) | del(route, delay);
@@ -47,7 +49,7 @@ reserve_port
 while read -r expected edit; do
     [[ $expected != '#' ]] || continue
     jq "$words $edit" right.json >slip.json
-    jq '.policies |= reverse' slip.json >reversed.json
+    jq '(.policies, (.parameters | arrays)) |= reverse' slip.json >reversed.json
     is "$(findings slip.json) $(findings reversed.json)" "$expected $expected" "$edit"
     run "$lilyq" apply --url "amqp://$closed" --management-url "http://$closed" slip.json
     is "$(grep -oE 'LQ0[0-9]{2}' "$err_file" | sed s/LQ0/e/ | sort -u)" \
@@ -76,6 +78,9 @@ e59,n56,n72,w71 route.pattern = "^work"
 e59,n56 other("work.wait"; 0) | walk(if type == "string" then gsub("work.wait"; "work.dlq") else . end)
 e59,n52,n56 other("yard"; 0) | .queues[1].arguments."x-message-ttl" = 86400000 | del(delay.definition."message-ttl") | neutral
 e59,n56,n72 other("yard"; 0) | .queues[1].arguments = to(""; "work") | delay.definition = {"message-ttl": 9} | neutral
+# So does a tie of operator policies, also in a file with only one other policy.
+e40,n56 as_arguments | operator("wait"; {"queue-version": 2}) | operator("wait"; {expires: 50}) | operator("wait"; {"queue-version": 2})
+n56 operator("unknown"; {"max-length": 8}) | operator("unknown"; {"max-length": 9})
 # Dead letters need the alternate exchange that only one winner sets.
 e47,n69,w59 route.definition."dead-letter-routing-key" = "x" | keep.pattern = "events|retry" | add("retry"; 0; {"federation-upstream": "u"})
 # LQ048 would need one policy on each queue, but one policy wins on both.
