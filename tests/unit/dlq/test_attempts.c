@@ -50,6 +50,8 @@ static const struct row {
     {"a queue that is never empty", "8", "2", "0", 6, .acks_per_second = 2},
     {"given back by a consumer that has ended", "005", "550", "0", NEVER,
      .consumers = "110"},
+    {"the same, and then held by another consumer", "0050", "5505", "0", NEVER,
+     .consumers = "221"},
     {"more retries than delay queues", "0", "0", "01111111110", 12,
      .lacks_entry = true},
     {"the same with steady traffic", "0", "0", "9", 4, .lacks_entry = true},
