@@ -171,7 +171,7 @@ is "$(part lilyq.1 '[A-Z][a-z].*' | sed -n 's/^\.It Cm //p' | sort)" \
 run "$lilyq" help nonesuch
 exits 2 'an unknown command is refused'
 "$lilyq" --help | help_options >all-options
-is "$(part lilyq.1 'Options of every command' | manual_options)" "$(<all-options)" \
+is "$(part lilyq.1 'Options (of every|without a) command' | manual_options)" "$(<all-options)" \
     'lilyq(1) has the options before a command'
 for command in "${commands[@]}"; do
     group=${command% *}
@@ -228,7 +228,6 @@ manual_keys() {
             s/(Integer|Number), //
             s/One of ([a-z_]+), ([a-z_]+);/\1 or \2;/
             s/One of ([a-z_, ]+), ([a-z_]+);/\1 or \2;/
-            s/One of //
             s/A list/text/
             s/9223372036854775807/2^63-1/
             s/milliseconds/millis/
