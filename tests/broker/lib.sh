@@ -13,6 +13,10 @@
 #   allow USER CONFIGURE WRITE READ
 #                         gives a user these rights in $vhost instead
 #   api METHOD PATH [JSON]
+#   totals VHOST          prints its queues with their totals, as JSON
+#   await_totals NAME FILTER
+#                         a test: waits until the jq filter is true of the totals
+#                         of $vhost, and fails after $patience
 #   declare_queue NAME JSON, declare_exchange NAME JSON
 #   definitions FILE      what $vhost holds, in an order that never changes
 #   planned FILE CONFIG   the same, as `lilyq plan` has it
@@ -55,6 +59,28 @@ api() {
     curl -sSf -m "$patience" "${again[@]}" -u "$BROKER_USER:$BROKER_PASSWORD" -X "$1" \
         -H 'content-type: application/json' ${3+-d "$3"} \
         "http://127.0.0.1:$BROKER_API_PORT/api/$2"
+}
+
+# In every request for totals, also in those of lilyq.
+totals_parameter=enable_queue_totals
+
+# totals_path() of tests/harness/broker.py explains the query, and how old totals can be.
+totals() {
+    api GET "queues/$1?disable_stats=true&$totals_parameter=true"
+}
+
+await_totals() {
+    local -r deadline=$((SECONDS + patience))
+    local listing
+    until listing=$(totals "$vhost") && [[ $(jq "$2" <<<"$listing") == true ]]; do
+        if ((SECONDS >= deadline)); then
+            fail "$1"
+            diag "the last totals: $(jq -c 'map({name, messages, messages_ready})' <<<"$listing")"
+            return 1
+        fi
+        pause 0.2
+    done
+    pass "$1"
 }
 
 release=$(node_version)

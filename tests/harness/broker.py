@@ -16,6 +16,7 @@ import pika
 HOST = "127.0.0.1"
 PATIENCE = 300  # seconds after which anything counts as hanging, even on a busy machine
 STATISTICS_GAP = 10  # seconds: twice the interval at which a default broker collects them
+TOTALS_PARAMETER = "enable_queue_totals"  # in every request for totals, also in those of lilyq
 
 
 class SetupError(Exception):
@@ -87,6 +88,17 @@ def api(method, path, body=None, node=1, login=None, expects_500=False):
     if status >= 400:
         raise ApiError(f"{method} {path}: {status} {text!r}")
     return json.loads(text) if text else None
+
+
+def totals_path(vhost):
+    """Return the path that lists the queues of a virtual host with their totals.
+
+    The counts of a plain listing are statistics, which are a minute old on most test brokers.
+    Totals come from the queues: those of a classic queue are current, and a quorum queue renews
+    its totals every 5 seconds. A stream has no "messages", and a new quorum queue may have none
+    yet. RabbitMQ 3.10 gives totals only in the list, and not for a single queue.
+    """
+    return f"queues/{vhost}?disable_stats=true&{TOTALS_PARAMETER}=true"
 
 
 def wait_until(condition, what):
@@ -167,6 +179,28 @@ class Vhost:
     def statistics(self):
         """Return the management API's figures, which lag, for each queue."""
         return api("GET", f"queues/{self.name}?columns=name,messages,policy")
+
+    def totals(self):
+        """Return each queue with its totals. totals_path() says how old they can be."""
+        return api("GET", totals_path(self.name))
+
+    def await_totals(self, condition, what):
+        """Wait until the condition holds for what totals() returns.
+
+        The statistics can still be older then: wait for statistics() if lilyq will read them.
+        """
+        queues = []
+
+        def holds():
+            queues[:] = self.totals()
+            return condition(queues)
+
+        try:
+            wait_until(holds, what)
+        except SetupError as error:
+            seen = {each["name"]: (each.get("messages"), each.get("messages_ready"))
+                    for each in queues}
+            raise SetupError(f"{error}; the last totals (messages, ready): {seen}") from None
 
     def await_no_locks(self):
         wait_until(lambda: not any(each["name"].startswith("lilyq.lock.")
