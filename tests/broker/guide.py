@@ -192,11 +192,9 @@ def fail_orders(shop, exchange, queue, dead):
             "x-lily-content-kind": "json"} if exchange else None))
         shop.reject(queue)
     shop.wait_for(COUNT, dead)
-    # RabbitMQ 3.10 gives totals only in the list of queues.
-    totals = f"queues/{shop.vhost.name}?disable_stats=true&enable_queue_totals=true"
-    broker.wait_until(
-        lambda: any(row["name"] == dead and "messages" in row for row in broker.api("GET", totals)),
-        "the new queue has statistics")
+    shop.vhost.await_totals(
+        lambda rows: any(row["name"] == dead and "messages" in row for row in rows),
+        "the new queue has totals")
 
 
 def incident_without_a_file(shop, kind):

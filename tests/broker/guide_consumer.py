@@ -74,9 +74,8 @@ class Service(Reader):
 
     def await_only(self, expected):
         """Wait until only these queues have messages, ready or not, and so many."""
-        path = f"queues/{self.shop.vhost.name}?disable_stats=true&enable_queue_totals=true"
-        broker.wait_until(lambda: expected == {
-            row["name"]: row.get("messages") for row in broker.api("GET", path)
+        self.shop.vhost.await_totals(lambda rows: expected == {
+            row["name"]: row.get("messages") for row in rows
             if row.get("messages") != 0}, f"the queues hold {expected}")
 
 
