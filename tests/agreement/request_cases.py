@@ -32,7 +32,8 @@ def kind_of(path):
         return OTHER
     if re.match(r"queues/[^/?]+/", path):
         return ONE_QUEUE
-    if path.startswith("queues") and ("disable_stats" not in path or "queue_totals" in path):
+    has_counts = "disable_stats" not in path or broker.TOTALS_PARAMETER in path
+    if path.startswith("queues") and has_counts:
         return COUNT_LIST
     if re.match(r"definitions|exchanges|queues|bindings|(operator-)?policies", path):
         return TOPOLOGY

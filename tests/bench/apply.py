@@ -167,7 +167,7 @@ def again(bench: Bench) -> None:
         measure_round_trips(bench, vhost)
         # By now the broker has the first statistics of every queue.
         plain = f"-q {node.managed(vhost)} large.ini"
-        totals = f"queues/{vhost}?disable_stats=true&enable_queue_totals=true"
+        totals = broker.totals_path(vhost)
         bench.ratio(*bench.measure(size(5), Job("dlq list", command(f"dlq list {plain}")),
                                    baseline("GET of all totals", partial(node.curl, totals))), 1.15)
         # An owner's list makes the definitions of its vhost larger for everybody.

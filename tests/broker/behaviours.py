@@ -319,7 +319,7 @@ def lists_quorum_status():
 
 
 def lists_stopped_as_running():
-    queues = ask(f"queues/{VHOST}?disable_stats=true&enable_queue_totals=true")
+    queues = ask(broker.totals_path(VHOST))
     queue = next(queue for queue in queues if queue["name"] == "stopped")
     return queue.get("state") != "down" and queue.get("online") != []
 

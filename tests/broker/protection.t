@@ -23,15 +23,9 @@ publish() {
         -l -p -r "$bucket"
 }
 
-# holds COUNT: waits until the bucket has so many messages, none of them ready.
+# holds COUNT NAME: tests that the bucket comes to have so many messages, none of them ready.
 holds() {
-    local -r deadline=$((SECONDS + patience))
-    until api GET "queues/$vhost?disable_stats=true&enable_queue_totals=true" |
-        jq -e --arg name "$bucket" --argjson count "$1" \
-            'any(.name == $name and .messages_ready == 0 and .messages == $count)' >found; do
-        ((SECONDS < deadline)) || return
-        pause 0.5
-    done
+    await_totals "$2" "any(.name == \"$bucket\" and .messages_ready == 0 and .messages == $1)"
 }
 
 policies_of_bucket() {
@@ -56,7 +50,7 @@ apply -q --policies "${management[@]}" --only "$name" six.ini old.ini
 ((status == 0)) || bail_out "cannot apply: $err"
 api DELETE "queues/$vhost/$name"
 publish 1
-ok 'a bucket holds a message for its missing target' holds 1
+holds 1 'a bucket holds a message for its missing target'
 is "$(policies_of_bucket)" lilyq-at-least-once 'under the first policy'
 
 update seventh.ini old.ini
@@ -71,7 +65,7 @@ run "$lilyq" diff --policies --url "$url" "${management[@]}" --only "$other" \
     six.ini seventh.ini classic.ini
 hasnt "$out" "policy 'lilyq-" 'diff agrees with these policies'
 publish 1
-ok 'the bucket has kept that message' holds 2
+holds 2 'the bucket has kept that message'
 
 new_vhost
 ours quorum 0 >plain.ini

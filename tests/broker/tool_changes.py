@@ -166,12 +166,6 @@ def remove_with_retries(test, tool, queue_type):
     return team
 
 
-def api_shows_messages(test):
-    """Return whether the API counts a message in any queue. A quorum queue's count can be old."""
-    totals = f"queues/{test.vhost.name}?disable_stats=true&enable_queue_totals=true"
-    return any(row.get("messages") for row in broker.api("GET", totals))
-
-
 def steps_stop_while_a_removed_entry_has_retries(test, tool):
     neighbour = neighbour_of(test, tool, "classic")
     team = remove_with_retries(test, tool, "quorum")
@@ -180,13 +174,15 @@ def steps_stop_while_a_removed_entry_has_retries(test, tool):
     output = team.run(team.sync, succeeds=False)
     if not output.endswith("false\n"):  # the comparison had a count from before the retries
         assert re.search("lilyq: (drift|not in sync): ", output), output
-        broker.wait_until(lambda: api_shows_messages(test), "the API shows the retries")
+        test.vhost.await_totals(lambda rows: any(row.get("messages") for row in rows),
+                                "the API shows the retries")
         output = team.run(team.sync, succeeds=False)
     assert output.endswith("false\n"), output
     assert is_routed(test, "shop", "audit"), "the retries cannot return"
     assert_receives(test, "audit", [0])
     assert_receives(test, f"audit.retry.v2.{LONG}ms", range(3))
-    broker.wait_until(lambda: not api_shows_messages(test), "the API shows empty queues")
+    test.vhost.await_totals(lambda rows: not any(row.get("messages") for row in rows),
+                            "the API shows empty queues")
     team.run(team.sync)
     team.finish()
     assert not test.vhost.topology().policies

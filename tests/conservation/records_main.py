@@ -73,10 +73,6 @@ class Scenario:
     def save(self, name):
         Path(self.lilyq.directory, name).write_text(json.dumps(self.site.file), encoding="utf-8")
 
-    def upstream_queues(self):
-        return broker.api(
-            "GET", f"queues/{self.far.name}?disable_stats=true&enable_queue_totals=true")
-
     def is_bound(self):
         """Whether the link, the shovel and 'parked' get the events."""
         bindings = broker.api("GET", f"exchanges/{self.far.name}/events/bindings/source")
@@ -119,7 +115,7 @@ class Scenario:
         found = set()
 
         def is_done():
-            waiting = [each for each in self.upstream_queues()
+            waiting = [each for each in self.far.totals()
                        if each["name"].startswith(FLOWS[queue][0]) and each.get("messages", 1)]
             for each in waiting:
                 if not each["exclusive"]:

@@ -269,10 +269,6 @@ run "$lilyq" migrate --url "$url" "${managed[@]}" --no-confirm --policies --dlq-
 exits 4 'migrate does not move dead letters under a short retention'
 has "$err" "without '--dlq-retention'" 'and says how to go on'
 
-counts_a_dead_letter() {
-    api GET "queues/$vhost?disable_stats=true&enable_queue_totals=true" | grep -q '"messages":1'
-}
-
 waiting="messages that already wait in queue 'work.dlq.v2'"
 for type in classic quorum; do
     new_vhost
@@ -285,7 +281,7 @@ for type in classic quorum; do
             'a count that may be outdated gives a condition'
     fi
     pika 'channel.basic_publish("", "work.dlq.v2", "")'
-    wait_until 'the API counts the message' counts_a_dead_letter
+    await_totals "$type: the API counts the message" 'any(.name == "work.dlq.v2" and .messages == 1)'
     on_broker apply --dry-run "${retention[@]}" 1d
     like "$status $err" "^3 .*$waiting do not get the new TTL" "$type: a dry run says what a retention misses"
     hasnt "$err" "wait in queue 'idle" 'but not of an empty queue'
@@ -314,10 +310,11 @@ write "$(policy ttl '^a' 0 '"message-ttl": 900000')"
 run_relay "$BROKER_API_PORT" heads 0
 relayed=(--url "$url" --management-url "http://127.0.0.1:$peer_port" --owner shop d.json)
 run "$lilyq" sync --dry-run "${relayed[@]}"
-counts=$(grep -c queue_totals heads)
+counts=$(grep -c "$totals_parameter" heads)
 : >heads
 run "$lilyq" sync --yes "${relayed[@]}"
-is "$status $(grep -c queue_totals heads)" "0 $counts" 'only the first check counts for the warning'
+is "$status $(grep -c "$totals_parameter" heads)" "0 $counts" \
+    'only the first check counts for the warning'
 : >heads
 run "$lilyq" diff "${relayed[@]}"
 hasnt "$(<heads)" 'columns=name,vhost,policy' 'without a tie, no queue is asked for its policy'

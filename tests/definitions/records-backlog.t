@@ -76,8 +76,7 @@ await_bindings() {
 
 # waiting PREFIX: the messages in the link's queue or in the shovel's
 waiting() {
-    api GET 'queues/far?disable_stats=true&enable_queue_totals=true' |
-        jq --arg prefix "$1" 'map(select(.name | startswith($prefix)).messages) | add'
+    totals far | jq --arg prefix "$1" 'map(select(.name | startswith($prefix)).messages) | add'
 }
 
 fill() {

@@ -64,8 +64,7 @@ is "$(findings)" 'LQ047:drops LQ050:drops LQ047:keeps' 'lint finds the missing o
 messages publish '' drops 1 >/dev/null
 messages publish '' keeps 1 >/dev/null
 pause 12 # two updates of a quorum queue's totals
-is "$(api GET "queues/$vhost?disable_stats=true&enable_queue_totals=true" |
-    jq -c 'sort_by(.name) | map(.messages)')" '[0,1]' \
+is "$(totals "$vhost" | jq -c 'sort_by(.name) | map(.messages)')" '[0,1]' \
     'only with reject-publish does a queue keep an unroutable dead letter'
 
 declare_topology <<END

@@ -40,7 +40,8 @@ def main(port, api_port, url, queue, pid):
 
     def stop_consumer(request):
         # A count begins with the totals of the management API.
-        if b"enable_queue_totals" not in request or not counted.is_set() or stopped.is_set():
+        is_count = broker.TOTALS_PARAMETER.encode() in request
+        if not is_count or not counted.is_set() or stopped.is_set():
             return
         stopped.set()
         os.kill(int(pid), signal.SIGTERM)

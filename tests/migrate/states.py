@@ -340,10 +340,9 @@ def returns_to_service_when_held_messages_block_a_resume(test):
         test.fill(range(100), "shop.dlx.v2")
     for _ in range(3):
         channel.basic_publish("shop", "jobs", b"101", pika.BasicProperties(expiration="1"))
-    totals = (f"queues/{test.vhost.name}?disable_stats=true&enable_queue_totals=true"
-              "&columns=name,messages,messages_ready")
     held = {"name": "jobs", "messages": 3, "messages_ready": 0}
-    broker.wait_until(lambda: held in broker.api("GET", totals), "the messages are held")
+    test.vhost.await_totals(lambda rows: any(held.items() <= row.items() for row in rows),
+                            "the messages are held")
     leave_temporary_queue(test, "quorum")
     channel.queue_bind(TEMPORARY, "shop", "jobs")
     channel.queue_unbind("jobs", "shop", "jobs")

@@ -172,7 +172,7 @@ is "$(scratches)" '' 'and leaves no virtual host behind without it'
 
 # Whether a message waits for the longest delay.
 is_under_way() {
-    api GET "queues/$(scratches)?disable_stats=true&enable_queue_totals=true" |
+    totals "$(scratches)" |
         jq -e 'any(.[]; (.name | endswith(".4000ms")) and .messages_ready > 0)' \
             &>/dev/null
 }

@@ -153,7 +153,7 @@ def rolls_back_for_a_publisher_that_is_not_held(test):
     @contextlib.contextmanager
     def publishing(_test):
         def await_a_message(data):
-            if b"enable_queue_totals" in data and path(test, "held").exists():
+            if broker.TOTALS_PARAMETER.encode() in data and path(test, "held").exists():
                 sent = len(confirmed) + 1  # one may be on its way
                 broker.wait_until(lambda: len(confirmed) > sent, "a further message is sent")
 

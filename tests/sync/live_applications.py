@@ -212,9 +212,8 @@ def closes_no_consumer_that_gets_a_message_after_the_proof(test, kind):
         if b"lilyq-switch " in data and not sent:  # lilyq prepares the closing
             sent.append(True)
             test.fill([0], exchange="")
-            totals = f"queues/{test.vhost.name}?disable_stats=true&enable_queue_totals=true"
-            broker.wait_until(lambda: any(each.get("messages") for each in broker.api(
-                "GET", totals)), "the API shows the message")
+            test.vhost.await_totals(lambda rows: any(row.get("messages") for row in rows),
+                                    "the API shows the message")
 
     deploy(test, typed(kind))
     sent, worker = [], Holder(test)
