@@ -228,6 +228,7 @@ manual_keys() {
             s/(Integer|Number), //
             s/One of ([a-z_]+), ([a-z_]+);/\1 or \2;/
             s/One of ([a-z_, ]+), ([a-z_]+);/\1 or \2;/
+            s/Only //
             s/A list/text/
             s/9223372036854775807/2^63-1/
             s/milliseconds/millis/
