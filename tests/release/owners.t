@@ -107,8 +107,13 @@ for stored in "$releases"/*/owned/*; do
     cd "$(mktemp -d -p "$tmp")" && cp "$stored"/* . || exit
     read -ra options <"$stored/options"
 
-    load_state
-    syncs 'the saved steps are taken, with their owner' "$(<changes.txt)" --steps steps.json new.*
+    if [[ $case == ended-policy ]] && at_least 4.0; then
+        skip "$case: the saved steps are taken" "they lack this broker's delivery limit for DLQs"
+    else
+        load_state
+        syncs 'the saved steps are taken, with their owner' "$(<changes.txt)" \
+            --steps steps.json new.*
+    fi
     if [[ $case == adopt* ]]; then
         check_adopted
         continue
