@@ -168,7 +168,7 @@ def winners(bench: Bench) -> None:
         job = Job(f"{name}, 4096 winners on every queue",
                   command(words.format("True.json"), statuses=(0, 3)), compared=False)
         plain = Job(f"{name}, the same policies without ties",
-                    command(words.format("False.json"), statuses=(0, 3)), compared=False)
+                    command(words.format("False.json"), statuses=(0, 3)))
         bench.measure(ROUNDS, job, plain)
         bench.limit_ratio(job, plain, 20, 10)
 
