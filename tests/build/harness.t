@@ -2,6 +2,7 @@
 #
 # The Python code of the tests shares only the package tests/harness, which has the one client
 # of the management API and the one TAP writer. imports.py finds the faults of imports.
+# An exception in a thread fails a test; dying_threads.py has the programs that prove it.
 
 # shellcheck source=tests/lib/tap.sh
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
@@ -56,5 +57,38 @@ for file in "$root"/tests/harness/[a-z]*.py; do
     grep -q "^    ${name%.py}  " "$root/tests/harness/__init__.py" || undescribed+=("$name")
 done
 is "${undescribed[*]}" '' '__init__.py says what each module is for'
+
+# dying PROGRAM: runs a function of dying_threads.py
+dying() (
+    unset THREAD_FAILURES # or this script would fail
+    exec_python build/dying_threads.py "$1"
+)
+
+run dying cases
+exits 1 'a program fails with its cases'
+is "$(grep -E '^(not )?ok' <<<"$out")" "\
+not ok 1 - a thread dies
+ok 2 - a neighbour runs meanwhile
+not ok 3 - a thread of a thread dies
+not ok 4 - a timer dies
+not ok 5 - nobody reads a future
+ok 6 - a failed future is read
+not ok 7 - an action of a relay fails
+ok 8 - a relay cuts its connection
+ok 9 - a relay has no target
+not ok 10 - a hold cannot begin
+not ok 11 - a message is returned to the publisher
+ok 12 - a full queue refuses the publisher
+not ok 13 - an action in the background fails
+ok 14 - a thread outlives its virtual host" 'a thread that dies fails its case, and no other'
+is "$(grep -c '^# FileNotFoundError: planted' <<<"$out")" 7 'the cases show the exception'
+has "$out" UnroutableError 'also that of the publisher'
+is "$err" '' 'and the program has no failure of its own'
+
+for program in thread_without_a_case future_without_a_case thread_after_its_case; do
+    run dying "$program"
+    exits 1 "a ${program//_/ } fails a program that would exit with 0"
+    has "$err" 'FileNotFoundError: planted' 'which shows the exception'
+done
 
 done_testing

@@ -388,7 +388,6 @@ def rolls_back_through_another_node_when_its_own_is_killed(test):
     test.run(QUORUM, "apply")
     test.fill(NUMBERS)
     with before(UNBIND_JOBS, kill_node, node=VICTIM) as link:
-        link.handle_error = lambda *_: None  # it cannot reach the killed node
         urls = ",".join(f"amqp://{broker.setting('USER')}@{broker.HOST}:{port}/{test.vhost.name}"
                         for port in (link.port, broker.setting("PORT")))
         api = f"http://{broker.HOST}:{broker.setting('API_PORT')}"

@@ -8,6 +8,7 @@ For every test:
     tap            prints the results
     broker         the test broker: its settings, api(), virtual hosts, and waiting
     program        runs lilyq in a virtual host
+    threads        lets an exception in any thread fail its test
 
 For lists of cases:
 
@@ -46,3 +47,7 @@ For a cluster:
     nodes          runs commands on a node, and makes a node lag or cuts it off
     balancer       a load balancer in front of the nodes
 """
+
+from harness import threads
+
+threads.install()

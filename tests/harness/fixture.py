@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import itertools
 import pathlib
 import tempfile
 import threading
@@ -10,7 +11,7 @@ import traceback
 
 import pika
 
-from harness import broker, program, relay, tap
+from harness import broker, program, relay, tap, threads
 
 
 def entry(name="jobs", limit=1000, dlq_limit=1000, **keys):
@@ -105,40 +106,61 @@ class Fixture:
 
     @contextlib.contextmanager
     def publishing(self, first, pause, exchange="shop"):
-        """Publish during a `with` block; yields the list of confirmed numbers."""
+        """Publish from before a `with` block until its end; yields the confirmed numbers.
+
+        A full queue may refuse a message. A returned or unanswered message fails the case.
+        """
         channel, confirmed, stop = self.vhost.connect(), [], threading.Event()
 
-        def loop():
-            number = first
-            while not stop.wait(pause):
-                with contextlib.suppress(pika.exceptions.NackError):
-                    publish(channel, number, exchange)
-                    confirmed.append(number)
-                number += 1
+        def send(number):
+            with contextlib.suppress(pika.exceptions.NackError):
+                publish(channel, number, exchange)
+                confirmed.append(number)
 
-        thread = threading.Thread(target=loop, daemon=True)
+        def loop():
+            for number in itertools.count(first + 1):
+                if stop.wait(pause):
+                    return
+                send(number)
+
+        send(first)
+        thread = threading.Thread(target=loop, name="publisher", daemon=True)
         thread.start()
         try:
             yield confirmed
         finally:
             stop.set()
             thread.join(broker.PATIENCE)
+        assert not thread.is_alive(), "the broker has not answered the publisher"
 
     def once_unbound(self, action):
         """Call `action` in the background once the main queue has lost its binding."""
-        def watch():
-            broker.wait_until(
-                lambda: ("shop", "jobs", "jobs") not in self.vhost.topology().bindings,
-                "the main queue is unbound")
-            action()
+        in_background(lambda: ("shop", "jobs", "jobs") not in self.vhost.topology().bindings,
+                      action)
 
-        threading.Thread(target=watch, daemon=True).start()
+
+def in_background(condition, action):
+    """Call `action` in a thread once the condition holds."""
+    def watch():
+        broker.wait_until(condition, "the run has come that far")
+        action()
+
+    threading.Thread(target=watch, daemon=True).start()
+
+
+def watched_threads():
+    """Return threads.watched() for a block whose virtual host is deleted afterwards.
+
+    A thread that still uses the virtual host then gets an error from the broker.
+    """
+    return threads.watched((broker.ApiError, pika.exceptions.AMQPError))
 
 
 @contextlib.contextmanager
 def fixture():
     """Yield a Fixture whose virtual host and directory are deleted afterwards."""
-    with broker.Vhost("migrate") as vhost, tempfile.TemporaryDirectory() as directory:
+    with (broker.Vhost("migrate") as vhost, tempfile.TemporaryDirectory() as directory,
+          watched_threads()):
         yield Fixture(vhost, directory)
 
 

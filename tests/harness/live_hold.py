@@ -10,10 +10,11 @@ import shlex
 import socket
 import socketserver
 import subprocess
+import sys
 import threading
 import time
 
-from harness import broker
+from harness import broker, threads
 
 NODE_SH = pathlib.Path(__file__).parent.parent / "broker" / "node.sh"
 SCRIPT = "exec 3<>/dev/tcp/$0/$1 && head -n 1 <&3 && cat >/dev/null && echo >&3 && read -r <&3"
@@ -38,6 +39,9 @@ class Hold(socketserver.ThreadingTCPServer):
     def __exit__(self, *_):
         self.shutdown()
         self.server_close()
+
+    def handle_error(self, _request, _address):
+        threads.fail(sys.exception())
 
     def finish_request(self, request, _address):
         with self._lock:

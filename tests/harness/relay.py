@@ -20,6 +20,8 @@ import sys
 import threading
 import time
 
+from harness import threads
+
 HOST = "127.0.0.1"
 CLIENT, SERVER = "client", "server"
 OTHER = {CLIENT: SERVER, SERVER: CLIENT}
@@ -49,11 +51,18 @@ class Relay(socketserver.ThreadingTCPServer):
         return socket.create_connection(self._target)
 
     def finish_request(self, request, client_address):
-        with self.connect() as server:
+        try:
+            server = self.connect()
+        except ConnectionError:
+            return  # the test has stopped the target, so the client's connection ends too
+        with server:
             link = self._new_link()
             link.attach(len(self.links), request, server)
             self.links.append(link)
             link.run()
+
+    def handle_error(self, _request, _address):
+        threads.fail(sys.exception())
 
     def disconnect(self):
         """Drop the open connections; new ones are still accepted."""
@@ -81,9 +90,14 @@ class Link:
         answers.join()
 
     def _read(self, side):
-        with contextlib.suppress(OSError):
+        try:
             while data := self.ends[side].recv(self.chunk_size):
                 self.forward(side, data)
+        except ConnectionError:
+            pass  # a side has gone, or forward() ends the connection on purpose
+        except Exception as error:  # fails the test, which must not wait for an answer first
+            threads.fail(error)
+            self.disconnect()
         self.finish(side)
 
     def forward(self, side, data):
@@ -335,7 +349,8 @@ class Faults(Link):
     def _act(self):
         self.muted = True
         if self.action == "kill":
-            os.kill(int(self.pid), signal.SIGKILL)
+            with contextlib.suppress(ProcessLookupError):  # it may end with these very bytes
+                os.kill(int(self.pid), signal.SIGKILL)
         if self.action != "mute":
             self.disconnect()
 

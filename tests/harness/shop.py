@@ -13,6 +13,7 @@ import jsonschema
 import pika
 
 from harness import broker, tap
+from harness.fixture import watched_threads
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 AMQP, API, BOTH = [False], [True], [False, True]  # whether a case gets the management API
@@ -114,7 +115,8 @@ class Shop:
 
 @contextlib.contextmanager
 def new_shop(managed):
-    with broker.Vhost("named") as vhost, tempfile.TemporaryDirectory() as directory:
+    with (broker.Vhost("named") as vhost, tempfile.TemporaryDirectory() as directory,
+          watched_threads()):
         yield Shop(vhost, directory, managed)
 
 

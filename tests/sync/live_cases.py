@@ -4,10 +4,9 @@ import contextlib
 import itertools
 import json
 import signal
-import threading
 
 from harness import broker, live_apps, relay
-from harness.fixture import entry
+from harness.fixture import entry, in_background
 from harness.messages import Ledger, Shape
 from harness.migrations import (DECLARE, DELETE, TEMPORARY, UNBIND, bindings_of, definitions,
                                 policy, queue, run, type_of)
@@ -71,14 +70,6 @@ def traffic(test, *workers, route=ROUTE):
                           "every confirmed message is handled")
     assert ledger.ids()
     test.assert_in_service()
-
-
-def in_background(condition, action):
-    def watch():
-        broker.wait_until(condition, "the run has come that far")
-        action()
-
-    threading.Thread(target=watch, daemon=True).start()
 
 
 def is_quorum(test):
