@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from harness import tap
+from harness import tap, threads
 from harness.writes import by_queue, in_fixed_order
 
 RELEASED, NEW = os.environ["RELEASED"], os.environ["LILYQ"]
@@ -132,8 +132,9 @@ def play(scenario):
     seed, (title, function, *arguments) = scenario
     results = []
     try:
-        for command, status, found in function(seed, *arguments):
-            results.append((f"seed {seed}, {title}: {command} -> {status}", found))
+        with threads.watched():
+            for command, status, found in function(seed, *arguments):
+                results.append((f"seed {seed}, {title}: {command} -> {status}", found))
     except Exception:  # the other scenarios still count
         results.append((f"seed {seed}, {title}: it ends", traceback.format_exc().splitlines()))
     return results

@@ -24,6 +24,7 @@ import pika
 
 from harness import broker, edits
 from harness.balancer import balanced
+from harness.fixture import watched_threads
 from harness.marks import Lilyq
 from harness.program import DONE, DRIFT, PARTLY, REFUSED
 from harness.seeded import Verdict, counts
@@ -396,7 +397,8 @@ def judge(scenario, operator_class):
         traffic = Traffic(scenario, vhost, upstream)
         operator = operator_class(scenario, Lilyq(vhost, directory), traffic)
         try:
-            outcome = play(operator)
+            with watched_threads():
+                outcome = play(operator)
         except Exception:  # fails this scenario, and lets the others finish
             operator.problems.append(("harness", traceback.format_exc()))
     return Verdict(scenario, "failed" if operator.problems else outcome, operator.problems,

@@ -14,6 +14,7 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
 from harness import broker, tap
+from harness.fixture import watched_threads
 from harness.seeded import Verdict, counts, parse_arguments, report, summarize
 
 import checks
@@ -31,7 +32,7 @@ def judge(scenario, its_round=None):
     start = time.monotonic()
     results = []
     try:
-        with new_site(scenario) as site:
+        with new_site(scenario) as site, watched_threads():
             trial = ClusterTrial(site, its_round) if its_round else Trial(site)
             results = trial.results
             trial.play()

@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 
 from harness import broker, tap
 from harness.balancer import balanced
+from harness.fixture import watched_threads
 from harness.seeded import Verdict, counts, parse_arguments, report, seed_range, summarize
 
 from owners_history import History
@@ -36,7 +37,7 @@ def judge(kind, history):
             balanced(entrance) if broker.nodes() else contextlib.nullcontext()):
         trial = kind.trial(history, place, entrance.ports)
         try:
-            with contextlib.suppress(Failure):
+            with watched_threads(), contextlib.suppress(Failure):
                 trial.play()
                 outcome = "completed"
         except Exception:  # fails this history, and lets the others finish

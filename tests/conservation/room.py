@@ -26,6 +26,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from harness import broker, plans
+from harness.fixture import watched_threads
 from harness.messages import Ledger, Shape
 from harness.program import DONE, PARTLY, REFUSED, Lilyq
 from harness.seeded import Verdict, counts
@@ -253,7 +254,7 @@ def judge(scenario):
     results = []
     try:
         with broker.Vhost(f"room-{scenario.seed}") as vhost, \
-                tempfile.TemporaryDirectory(dir=".") as directory:
+                tempfile.TemporaryDirectory(dir=".") as directory, watched_threads():
             trial = Trial(scenario, vhost, pathlib.Path(directory))
             results = trial.results
             trial.play()

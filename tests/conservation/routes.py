@@ -25,6 +25,7 @@ from pathlib import Path
 
 from harness import broker, seeded, tap
 from harness.balancer import balanced
+from harness.fixture import watched_threads
 from harness.marks import Lilyq
 from harness.program import DONE, DRIFT, REFUSED
 from harness.seeded import counts
@@ -226,8 +227,9 @@ def judge(scenario, deployment_class=Deployment):
     with broker.Vhost("routes") as vhost, tempfile.TemporaryDirectory() as directory:
         deployment = deployment_class(scenario, Lilyq(vhost, directory))
         try:
-            outcome = {DONE: "in sync", DRIFT: "drift remains",
-                       REFUSED: "refused"}.get(deployment.play(), "stopped")
+            with watched_threads():
+                outcome = {DONE: "in sync", DRIFT: "drift remains",
+                           REFUSED: "refused"}.get(deployment.play(), "stopped")
         except Exception:  # fails this scenario, and lets the others finish
             deployment.problems.append(("harness", traceback.format_exc()))
     return Verdict(scenario, outcome, deployment.problems + deployment.lilyq.problems, [

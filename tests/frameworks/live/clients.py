@@ -160,10 +160,12 @@ class Application:
 
     def _read(self, process):
         for line in process.stdout:
-            if not re.fullmatch(r"msg-\d+\n", line):
-                print(line, end="", file=self.log, flush=True)
-                continue
             with self._lock:
+                if process not in self._processes:
+                    return  # the case has ended, and closes the log
+                if not re.fullmatch(r"msg-\d+\n", line):
+                    print(line, end="", file=self.log, flush=True)
+                    continue
                 now = time.monotonic()
                 self.longest_pause = max(self.longest_pause, now - (self._latest or now))
                 self._latest = now
@@ -296,16 +298,20 @@ def play(case, test, app, hold, notes):
 def judge(case):
     """Return whether a case passes, and comments."""
     notes = []
-    with (fixture() as test, test.file.with_name("log").open("a+") as log,
-          contextlib.closing(Application(case, test, log)) as app,
-          live_hold.Hold(live_hold.raise_alarm, live_hold.clear_alarm) as hold):
-        try:
-            play(case, test, app, hold, notes)
-        except Exception:  # fails this case, and lets the others finish
-            log.seek(0)
-            return False, [traceback.format_exc(-1), *notes, log.read()[-1500:]]
-        finally:
-            live_hold.await_no_alarm()
+    try:
+        with (fixture() as test, test.file.with_name("log").open("a+") as log,
+              contextlib.closing(Application(case, test, log)) as app,
+              live_hold.Hold(live_hold.raise_alarm, live_hold.clear_alarm) as hold):
+            try:
+                play(case, test, app, hold, notes)
+            except Exception:
+                log.seek(0)
+                notes.append(log.read()[-1500:])
+                raise
+            finally:
+                live_hold.await_no_alarm()
+    except Exception:  # fails this case, and lets the others finish
+        return False, [traceback.format_exc(-1), *notes]
     return True, notes if "-v" in sys.argv else notes[-1:]
 
 
