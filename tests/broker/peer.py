@@ -35,6 +35,8 @@ import sys
 import threading
 import time
 
+import harness  # an exception in a thread then fails the script
+
 CONNECTION_START = (10, 10)
 CONNECTION_START_OK = (10, 11)
 CONNECTION_TUNE = (10, 30)
@@ -180,8 +182,11 @@ class Broker:
             with self.lock:
                 if time.monotonic() - self.last > self.patience():
                     held, self.held = self.held, []
-                    for request in held:
-                        self.request(*request)
+                    try:
+                        for request in held:
+                            self.request(*request)
+                    except OSError:  # the connection has ended
+                        return
 
     def request(self, channel, method, arguments):
         if method == BASIC_QOS:

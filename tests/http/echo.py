@@ -15,6 +15,8 @@ import sys
 import threading
 import urllib.parse
 
+import harness  # an exception in a thread then fails the script
+
 
 def encoded(text):
     return urllib.parse.quote(text, safe="")

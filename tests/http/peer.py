@@ -16,6 +16,8 @@ import time
 import urllib.parse
 import zlib
 
+import harness  # an exception in a thread then fails the script
+
 DEFINITIONS = b"""{"rabbit_version":"3.10.8","policies":[],"parameters":[],
 "queues":[{"name":"q","durable":true,"auto_delete":false,"arguments":{}}],
 "exchanges":[],"bindings":[]}"""
