@@ -91,4 +91,15 @@ for program in thread_without_a_case future_without_a_case thread_after_its_case
     has "$err" 'FileNotFoundError: planted' 'which shows the exception'
 done
 
+cat >beside.t <<'END'
+. "$1/tests/lib/tap.sh"
+(exec_python build/dying_threads.py thread_without_a_case) 2>/dev/null &
+wait
+pass 'the script ignores how the program ends'
+done_testing
+END
+run bash beside.t "$root"
+exits 1 'a thread of a program beside a script fails that script'
+has "$out" '# FileNotFoundError: planted' 'which shows the exception'
+
 done_testing

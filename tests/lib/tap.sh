@@ -74,15 +74,19 @@ tap_scratch=$(mktemp -d "${TMPDIR:-/tmp}/lilyq-run.XXXXXX") || exit 1
 isolate_environment "$tap_scratch/home" || exit 1
 out_file=$tap_scratch/out
 err_file=$tap_scratch/err
+export THREAD_FAILURES=$tap_scratch/thread-failures # see tests/harness/threads.py
 status=0 out='' err=''
 
 tap_finish() {
-    local -r code=$?
-    local i
+    local code=$? i
     trap '' INT TERM HUP
     for ((i = ${#tap_exit_commands[@]} - 1; i >= 0; i--)); do
         eval "${tap_exit_commands[i]}"
     done
+    if [[ -s $THREAD_FAILURES ]]; then
+        diag "a thread has failed:"$'\n'"$(<"$THREAD_FAILURES")"
+        ((code != 0)) || code=1
+    fi
     cd / && chmod -R u+rwx -- "$tmp" && rm -rf -- "$tmp" "$tap_scratch"
     if ! $tap_done && ((code == 0)); then
         echo "# ended without done_testing"
