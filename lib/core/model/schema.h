@@ -126,7 +126,7 @@ const struct lq_key *lq_key_of(enum lq_entry_field field);
 /* The row of a key of struct lq_route_section. */
 static inline const struct lq_key *lq_route_key_of(enum lq_route_key key)
 {
-    return &lq_keys[LQ_BROKER_KEY_COUNT + LQ_FIELD_COUNT + (size_t)key];
+    return &lq_keys[(size_t)LQ_BROKER_KEY_COUNT + LQ_FIELD_COUNT + (size_t)key];
 }
 
 /* Reads "15m" or "1GiB" as a row of that unit counts it, whatever its range. */
