@@ -338,10 +338,11 @@ queue work >lilyq.ini
 on_broker apply "${retention[@]}" 1d d.json
 is "$status $(api GET "policies/$vhost" | grep -c idle)" '0 0' 'and from a classic DLQ that is now in definitions'
 
-# steps COMMAND [ARGUMENT...]: the first steps of a dry run that set a policy or bind
+# [count=3] steps COMMAND [ARGUMENT...]: the first steps of a dry run that set a policy or bind
 steps() {
     on_broker "$1" --dry-run -o json "${@:2}"
-    jq -r '[.steps[].text | select(test("policy|^bind"))][:3] | join("; ")' <<<"$out"
+    jq -r --argjson count "${count:-3}" \
+        '[.steps[].text | select(test("policy|^bind"))][:$count] | join("; ")' <<<"$out"
 }
 
 # The queue 'a' rejects into an exchange. Its delay queue 'b' gets a TTL and both bindings.
@@ -394,7 +395,7 @@ deploy "$unrouted | $alternate"
 write "$unrouted | $alternate | $replaced | $late_ttl |
     .exchanges += [{name: \"later\", type: \"fanout\"}] | .bindings += [{source: \"later\", destination: \"b\"},
     {source: \"in\", destination: \"later\", destination_type: \"exchange\"}]"
-like "$(steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'" \
+like "$(count=4 steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'.*set policy" \
     'no binding behind a new exchange binding waits for a TTL'
 
 # by_header VALUE: a filter that binds the exchange 'later' to 'in' for that value of a header
@@ -406,7 +407,7 @@ headers="$unrouted | $alternate | .exchanges[0].type = \"headers\" | .exchanges 
 deploy "$headers"
 write "$headers | $(by_header new) | $replaced | $late_ttl |
     .bindings += [{source: \"later\", destination: \"b\"}]"
-like "$(steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'" \
+like "$(count=4 steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'.*set policy" \
     'also if that binding differs from a present binding only in its headers'
 for_all='.policies[]["apply-to"] = "all"'
 deploy "$unrouted | $(policy both '^(in|b)$' 0 '"alternate-exchange": "rest"') | $for_all"
