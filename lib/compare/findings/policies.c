@@ -29,18 +29,6 @@ static bool depends_on_version(const struct policy_checker *checker,
            lq_str_equal(key, "delivery-limit");
 }
 
-/*
- * Policies that were made for a series such as 4.1 have the highest limit in
- * place of -1. That serves as well on the releases where -1 does no harm.
- */
-static bool stands_for_no_limit(const struct policy_checker *checker,
-                                const struct lq_policy_difference *found)
-{
-    return checker->different == LQ_OWN_POLICY_DIFFERENT &&
-           lq_str_equal_or_null(found->field, "delivery-limit") &&
-           found->wanted.number == -1 && found->actual.number == UINT16_MAX;
-}
-
 static enum lq_finding_code code_of(const struct policy_checker *checker,
                                     const struct lq_policy_difference *found)
 {
@@ -70,8 +58,7 @@ static void add_differences(const struct policy_checker *checker,
             actual->scope == LQ_LIVE_OTHERS) {
             there.type = "unknown";
         }
-        if ((items[i].part != LQ_POLICY_PATTERN || !any_pattern) &&
-            !stands_for_no_limit(checker, &items[i])) {
+        if (items[i].part != LQ_POLICY_PATTERN || !any_pattern) {
             lq_differ_add_field(&checker->differ, code_of(checker, &items[i]),
                                 items[i].field, planned, there);
         }

@@ -182,15 +182,15 @@ bool lq_has_quorum_dlq(const struct lq_topology *topology)
 /*
  * From RabbitMQ 4.0 on, a quorum queue without a dead-letter target drops a
  * message that is put back more than 20 times; a limit of -1 means "never".
- * Before 4.0 there is no limit unless somebody sets one, and 3.10 refuses -1.
- * Where -1 makes the log of an idle queue grow, a high limit stands in.
+ * 3.10 refuses -1, and on some releases it makes the log of an idle queue grow.
+ * Unless the version rules out both, a high limit stands in.
  */
-static int64_t limit_of(const struct lq_policy_wants *wants)
+int64_t lq_dlq_limit_of(const struct lq_policy_wants *wants)
 {
     if (wants->dlq_delivery_limit) {
         return wants->dlq_delivery_limit;
     }
-    return lq_broker_does(wants->broker, LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG)
+    return lq_broker_may(wants->broker, LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG)
                ? UINT16_MAX
                : -1;
 }
@@ -210,11 +210,12 @@ static struct lq_array keys_of(enum lq_policy_kind kind,
                      arena);
         return keys;
     }
+    /* before 4.0, there is no limit unless somebody sets one */
     if (kind == LQ_POLICY_DLQ &&
-        lq_broker_does(wants->broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
+        lq_broker_may(wants->broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
         lq_array_add(&keys,
                      &(struct lq_argument){"delivery-limit", LQ_INT64, NULL,
-                                           limit_of(wants)},
+                                           lq_dlq_limit_of(wants)},
                      arena);
     }
     if (wants->dlq_retention_millis > 0) {

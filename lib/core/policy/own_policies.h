@@ -37,6 +37,7 @@ struct lq_policy_wants {
     const struct lq_queue *retained;
     size_t retained_count;
     struct lq_array retained_classic; /* the same: struct lq_queue, of DLQs */
+    bool keeps_defined;               /* LILYQ_OPTION_KEEP_DEFINED_POLICIES */
     bool keeps_listed;                /* see lq_own_policies_for() */
     const struct lq_topology *files;  /* for that: entries and definitions */
     const struct lq_topology *chosen; /* for that: the run's part; or NULL */
@@ -48,8 +49,8 @@ struct lq_policy_wants {
  * is framework-managed is in one list or none:
  *
  *   lilyq-at-least-once  quorum queues with a dead-letter target
- *   lilyq-dlq            quorum DLQs: delivery-limit from RabbitMQ 4.0 on,
- *                        message-ttl where wanted
+ *   lilyq-dlq            quorum DLQs: delivery-limit unless RabbitMQ is known
+ *                        to be before 4.0, message-ttl where wanted
  *   lilyq-dlq-classic    classic DLQs: message-ttl where wanted
  *
  * Each list is split ("-2", "-3", ...) where its pattern would be longer than
@@ -61,6 +62,9 @@ enum lq_status lq_own_policies_build(const struct lq_topology *topology,
                                      const struct lq_policy_wants *wants,
                                      struct lq_diags *diags,
                                      struct lq_own_policies *out) LQ_CHECK;
+
+/* The delivery-limit of the policies for quorum DLQs, if they have one. */
+int64_t lq_dlq_limit_of(const struct lq_policy_wants *wants);
 
 /*
  * The version of a broker to make policies for, e.g. "4.0.5"; where it is NULL

@@ -6,6 +6,7 @@
 #include "core/model/removal.h"
 #include "core/policy/in_force.h"
 #include "core/state/owners.h"
+#include "core/state/planned.h"
 
 #include <string.h>
 
@@ -47,10 +48,13 @@ bool lq_is_of_renamed_entry(const struct lq_own *names,
                            lq_line_of(LQ_LINE_QUEUE, queue, live->arena));
 }
 
-/* As is_unlisted(), for an entry that has left the owner's files, or is
- * forgotten or renamed. */
+/*
+ * As is_unlisted(), for an entry that has left the owner's files, or is
+ * forgotten or renamed. `is_named`: the plan's own policies show that the files
+ * had the queue, if any of them names it.
+ */
 static bool has_left(const struct lq_own *names, const struct lq_live *live,
-                     const char *name, struct lq_queue *out)
+                     const char *name, bool is_named, struct lq_queue *out)
 {
     size_t length = 0;
 
@@ -60,7 +64,8 @@ static bool has_left(const struct lq_own *names, const struct lq_live *live,
                     ? LQ_ROLE_DEAD_LETTER
                     : LQ_ROLE_MAIN};
     return !lq_own_binding_to(names, lq_name_entry(name, live->arena)) &&
-           (lq_owner_lists(live, names->plan->owner, LQ_LINE_QUEUE, name) ||
+           (is_named ||
+            lq_owner_lists(live, names->plan->owner, LQ_LINE_QUEUE, name) ||
             lq_is_of_renamed_entry(names, live, name) ||
             lq_queue_removal(names->plan, LQ_FORGET, live->vhost, name)) &&
            !lq_other_owner(live, names->plan->owner,
@@ -152,7 +157,7 @@ static bool keeps_retention(const struct lq_own *names,
                is_for_classic(own_policy_of(policies, wants->name, name));
     }
     return (wants->keeps_listed || is_left_out(names, wants->chosen, name)) &&
-           has_left(names, policies->live, name, out) &&
+           has_left(names, policies->live, name, false, out) &&
            is_for_classic(
                lq_policy_of_listed(policies, names->plan, wants->name, name)) &&
            !lq_queue_named(wants->chosen ? lq_whole(wants->chosen) : NULL,
@@ -190,7 +195,7 @@ static void add_listed(const struct lq_own *names,
         if (lq_map_get(&planned, name) || lq_own_binding_to(names, name) ||
             lq_live_queue(live, name) ||
             !(is_unlisted(names, name, &retained) ||
-              has_left(names, live, name, &retained))) {
+              has_left(names, live, name, false, &retained))) {
             continue;
         }
         const struct lq_live_policy *const policy =
@@ -202,6 +207,38 @@ static void add_listed(const struct lq_own *names,
             lq_array_add(quorum, &retained, arena);
         }
     }
+}
+
+/*
+ * Whether the broker's policies of that name are the plan's own. They list
+ * whole names, so those of another team name no main queue of the plan.
+ */
+static bool governs_plan(const struct lq_policies *policies,
+                         const struct lq_topology *plan,
+                         const char *policy_name)
+{
+    for (size_t i = 0; i < plan->logical_count; ++i) {
+        if (own_policy_of(policies, policy_name,
+                          plan->logicals[i].entry->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a broker has the delivery limit for DLQs that suits any version. */
+static bool has_portable_limit(const struct lq_live *live,
+                               struct lq_policy_wants wants,
+                               struct lq_arena *arena)
+{
+    const struct lq_map index = lq_policy_index(live, arena);
+    const struct lq_live_policy *const policy =
+        lq_map_get(&index, lq_policy_name(arena, wants.name, LQ_POLICY_DLQ, 0));
+    const struct lq_live_argument *const limit =
+        policy ? lq_live_argument(&policy->definition, "delivery-limit") : NULL;
+
+    wants.broker.known = false;
+    return limit && limit->number == lq_dlq_limit_of(&wants);
 }
 
 enum lq_status lq_own_policies_for(const struct lq_topology *plan,
@@ -220,6 +257,11 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
         lq_own_init(&names, plan, arena) != LQ_OK) {
         return LQ_NOMEM;
     }
+    /* settings that drop messages must not reach what may be another team's */
+    const bool keeps_others = !wants->dlq_retention_millis &&
+                              !wants->dlq_delivery_limit &&
+                              governs_plan(&policies, plan, wants->name);
+
     lq_array_init(&all.retained_classic, sizeof(struct lq_queue));
     for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
@@ -232,7 +274,8 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                 lq_array_add(&all.retained_classic, &retained, arena);
             }
         } else if ((is_unlisted(&names, queue->name, &retained) ||
-                    has_left(&names, live, queue->name, &retained)) &&
+                    has_left(&names, live, queue->name, keeps_others,
+                             &retained)) &&
                    (own_policy_of(&policies, wants->name, queue->name) ||
                     lq_policies_find(&policies, LQ_TARGET_QUORUM, queue->name)
                         .policy.doubtful)) {
@@ -241,6 +284,9 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
     }
     if (wants->keeps_listed) {
         add_listed(&names, &policies, &all, &found);
+    }
+    if (has_portable_limit(live, all, arena)) {
+        all.broker.known = false;
     }
     /* a broker lists in any order */
     lq_array_sort(&found, lq_compare_names);

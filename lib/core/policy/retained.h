@@ -16,12 +16,19 @@
  * discards the dead letters that a queue holds for a full target as soon as
  * at-least-once stops applying to it.
  *
+ * Without a list, a queue counts as that of a removed entry if the policies
+ * name it together with a queue of the plan, and would drop none of its
+ * messages.
+ *
  * With `keeps_listed`, so does any other queue on the owner's list, even before
  * it exists: a run with newer files may be about to declare it. That is only
  * for apply, since a sync takes such queues off the list.
  *
  * A classic DLQ keeps its retention while the run leaves it alone: apply moves
  * no messages, and nor does a run whose `chosen` part lacks the entry.
+ *
+ * Policies that were printed for an unknown version serve on every version, so
+ * their delivery limit stays.
  */
 enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                                    const struct lq_policy_wants *wants,
