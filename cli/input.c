@@ -762,6 +762,10 @@ static enum exit_code plan(struct invocation *invocation,
         return command_out_of_memory(invocation);
     }
     while ((problem = input_next_problem(invocation))) {
+        if (!invocation->reporter.verbose && problem->warning &&
+            strstr(problem->text, LQ_SUM_NOT_KNOWN)) {
+            continue;
+        }
         if (!problem->warning ||
             ((status != LILYQ_OK || !findings_replace(invocation, problem)) &&
              (shows_external || !lq_is_of_external(problem->text)))) {

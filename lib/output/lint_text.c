@@ -161,17 +161,14 @@ static void print_finding(struct lint_printer *printer,
     printer->last = finding;
 }
 
-/* Whether a note only describes how all quorum queues work, or has the remedy
- * that LQ016 gives. */
+/* Whether a note only describes how all quorum queues work. */
 static bool is_only_named(const struct lint_printer *printer,
                           enum lq_lint_code code)
 {
     return !printer->report->has_source && is_told_once(printer, code) &&
            (code == LQ_LINT_DELIVERY_LIMIT_MAIN ||
             code == LQ_LINT_AT_LEAST_ONCE_ROUNDS ||
-            code == LQ_LINT_AT_LEAST_ONCE_FULL ||
-            (code == LQ_LINT_QUORUM_OVERSHOOT &&
-             printer->counts[LQ_LINT_DELIVERY_LIMIT_DLQ] > 0));
+            code == LQ_LINT_AT_LEAST_ONCE_FULL);
 }
 
 static void print_named(struct lint_printer *printer)

@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-#define POLICIES "'policies = yes'"
-#define MANAGE_EXTERNAL "'manage_external = yes'"
 #define OWN_DLX                                                                \
     "set dead_letter_exchange to an exchange that serves dead letters only"
 
@@ -67,15 +65,17 @@ static const char *fit(const struct lq_lint_finding *finding,
         return external_advice[finding->code];
     }
     /* lilyq's policies cover only the entries that lilyq deploys */
-    if (is_external && strstr(advice, POLICIES)) {
-        const char *const keys = entry->deployment.has_policies
-                                     ? MANAGE_EXTERNAL
-                                     : MANAGE_EXTERNAL " and " POLICIES;
-
+    if (is_external && advice == lq_lint_rule(finding->code)->advice &&
+        (finding->code == LQ_LINT_QUORUM_OVERSHOOT ||
+         finding->code == LQ_LINT_DELIVERY_LIMIT_DLQ)) {
         advice = lq_format(arena,
-                           "%s; if others deploy this external entry, ask "
-                           "them for the policy and ignore the finding",
-                           replace(advice, POLICIES, keys, arena));
+                           "set 'manage_external = yes' in [broker]%s, so that "
+                           "lilyq sets its policies; if others deploy this "
+                           "external entry, ask them for the policy and ignore "
+                           "the finding",
+                           entry->deployment.has_policies
+                               ? ""
+                               : " and remove 'policies = no'");
     }
     for (size_t i = 0; entry->in_lily_file && i < LQ_COUNT_OF(spellings); ++i) {
         advice = replace(advice, spellings[i].ini, spellings[i].toml, arena);

@@ -32,7 +32,7 @@ static uint64_t in_buckets(const struct lq_logical *logical)
 }
 
 /*
- * Replaces the advice to set 'policies = yes' in the last finding, if that has
+ * Replaces the advice of the last finding, if that has
  * this code and entry: a rule need not hold for the version of the broker.
  */
 static void advise(struct lq_lint_run *run, enum lq_lint_code code,
@@ -48,7 +48,7 @@ static void advise(struct lq_lint_run *run, enum lq_lint_code code,
     }
 }
 
-/* Whether the files ask for lilyq's policies, and these cover the entry. */
+/* Whether the files allow lilyq's policies, and these cover the entry. */
 static bool has_policies(const struct lq_logical *logical)
 {
     return logical->entry->deployment.has_policies &&
@@ -70,16 +70,16 @@ static void check_quorum(struct lq_lint_run *run,
             run, LQ_LINT_AT_LEAST_ONCE_ROUNDS, logical, LQ_QUEUE_TYPE,
             "policy '%s' keeps a message that finds the main queue full "
             "in its bucket (at-least-once), where it counts towards the "
-            "bucket's bounds: it is offered again within two rounds of "
-            "about 180 s each, not after its delay of %s",
+            "bucket's bounds: it is offered again in rounds of about 180 s, "
+            "not after its delay of %s, and may need several rounds",
             lq_shown(run->arena, policy->name), delays(run, logical));
     } else {
         lq_lint_found(
             run, LQ_LINT_QUORUM_OVERSHOOT, logical, LQ_QUEUE_TYPE,
-            "messages that return from the buckets, up to %" PRIu64
-            ", enter the main queue even beyond its bounds (%" PRIu64
-            " messages or %" PRIu64
-            " bytes): these do not apply to what a quorum bucket transfers",
+            "retries that fall due during a restart of the broker are lost: "
+            "without a policy, a quorum bucket dead-letters them at most once; "
+            "up to %" PRIu64 " retries also enter the main queue beyond its "
+            "bounds (%" PRIu64 " messages or %" PRIu64 " bytes)",
             in_buckets(logical), logical->entry->main_max_messages,
             logical->entry->main_max_bytes);
         if (has_policies(logical)) {
@@ -169,7 +169,7 @@ void lq_lint_loss(struct lq_lint_run *run, const struct lq_logical *logical)
 
     if (logical->bucket_count > 0 && quorum) {
         check_quorum(run, logical);
-    } else if (logical->bucket_count > 0) {
+    } else if (logical->bucket_count > 0 && lq_lint_refuses_retries(logical)) {
         lq_lint_found(
             run, LQ_LINT_LOSS_FULL_MAIN, logical, LQ_QUEUE_TYPE,
             "a message whose delay of %s ends while the main queue is "
@@ -178,12 +178,7 @@ void lq_lint_loss(struct lq_lint_run *run, const struct lq_logical *logical)
             "once, and the full queue refuses it",
             delays(run, logical), entry->main_max_messages,
             entry->main_max_bytes);
-        if (has_policies(logical)) {
-            advise(run, LQ_LINT_LOSS_FULL_MAIN, logical,
-                   "use queue_type = quorum, or keep the main queue far from "
-                   "its bounds and say so in an ignore comment");
-        }
-    } else {
+    } else if (logical->bucket_count == 0) {
         /*
          * A consumer hands a message over with the expiration that it came
          * with, unless the broker took that off when a bucket returned the
@@ -206,7 +201,9 @@ void lq_lint_loss(struct lq_lint_run *run, const struct lq_logical *logical)
                   "without its delivery mode: it is not persistent, and a "
                   "classic queue loses it when the broker restarts",
                   logical->dead_letter_queue);
-    if (entry->message_ttl_ms > 0) {
+    if (entry->message_ttl_ms > 0 &&
+        lq_lint_can_fill(entry->dead_letter_max_messages,
+                         entry->dead_letter_max_bytes)) {
         /* Messages that the broker itself dead-letters; the framework would
          * wait. */
         lq_lint_found(

@@ -173,11 +173,11 @@ void lq_lint_ignores(struct lq_lint_run *run)
     for (size_t i = 0; i < count; ++i) {
         findings[i].reason = lq_finding_ignored(&ignores, &findings[i]);
     }
-    /* The comment of 'lilyq init' may stay once its advice is followed. */
+    /* A comment for LQ001 may stay once the advice of that rule is followed. */
     for (size_t i = 0; i < run->topology->logical_count; ++i) {
         const struct lq_logical *const logical = &run->topology->logicals[i];
 
-        if (lq_lint_is_quorum(logical)) {
+        if (!lq_lint_refuses_retries(logical)) {
             (void)lq_ignores_reason(&ignores, logical->entry, LQ_QUEUE_TYPE,
                                     LQ_LINT_LOSS_FULL_MAIN);
         }

@@ -8,6 +8,7 @@
 #include "compare/lint/sections.h"
 #include "compare/lint/ties.h"
 #include "compare/lint/vhost.h"
+#include "compare/vhosts/choose.h"
 #include "core/base/text.h"
 #include "core/policy/conflict.h"
 #include "core/policy/meeting.h"
@@ -113,7 +114,8 @@ static struct lq_lint_settings settings_of(const struct lint_input *input,
         .only_errors = input->request->only_errors,
         .accepted = input->accepted,
         .has_sections = config->route_sections.count > 0,
-        .of_sections = input->of_sections};
+        .of_sections = input->of_sections,
+        .misplaced_entries = config->misplaced_entries};
 }
 
 /* The lq_shared_keys() that a broker with these differences would have after
@@ -540,6 +542,23 @@ static enum lq_status lint_queues(struct lint_input *input,
     return status;
 }
 
+/* Drops the findings about the queues of definitions that are not chosen. */
+static void keep_chosen(const struct lq_topology *chosen,
+                        struct lq_arena *arena, struct lq_lint_report *report)
+{
+    const struct lq_map names = lq_topology_names(chosen, arena);
+    struct lq_lint_finding *const findings = report->findings.items;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < report->findings.count; ++i) {
+        if (!findings[i].queue || lq_map_get(&names, findings[i].queue)) {
+            findings[kept++] = findings[i];
+        }
+    }
+    report->findings.count = kept;
+    lq_lint_count(report);
+}
+
 /* Lints each vhost. A last part without objects has what is about the files. */
 static enum lq_status lint_vhosts(struct lint_input *input,
                                   struct lq_lint_report *all)
@@ -635,10 +654,6 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
                                .general.item_size = sizeof(struct lq_diag)};
     enum lq_status status = LQ_OK;
 
-    if (has_files && lq_has_definitions(first->plan) && first->plan->whole &&
-        !request->only_errors) {
-        return lq_wanted_need_entries(request->wanted, "'--only'", diags);
-    }
     if (has_files && request->options->source) {
         return lq_error(diags, NULL,
                         "lint checks either a definitions file or a broker: "
@@ -671,6 +686,9 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
     read_warnings(&input);
     status = first->name ? lint_vhosts(&input, out)
                          : lint_queues(&input, first, out);
+    if (status == LQ_OK && first->plan->whole && !request->only_errors) {
+        keep_chosen(first->plan, input.arena, out);
+    }
     /* without definitions, each queue is reported as a part of its entry */
     if (status == LQ_OK && first->plan->only_sections) {
         out->graph = NULL;

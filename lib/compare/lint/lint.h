@@ -182,6 +182,7 @@ struct lq_lint_settings {
     struct lq_array shared;
     bool has_sections; /* the input has [exchange:NAME] or [bindings:NAME] */
     struct lq_array of_sections; /* the result of lq_section_findings() */
+    struct lq_array misplaced_entries; /* as in struct lq_config */
 };
 
 /* One thing that a rule found. */

@@ -30,29 +30,32 @@
 #define DISK .needs = LQ_LINT_NEEDS_DISK
 #define COMMON_BROKER BROKER, .common = true
 #define MENDABLE .policy_mends = true
-#define COMMON_MENDABLE MENDABLE, .common = true
 #define WITH(behaviour) .with = LQ_DOES_##behaviour
 #define WITHOUT(behaviour) .without = LQ_DOES_##behaviour
 #define LIMITED MENDABLE, WITH(NEGATIVE_LIMIT_IS_NONE)
 #define COMMON_LIMITED LIMITED, .common = true
 
+#define ALLOW_POLICIES                                                         \
+    "remove 'policies = no' from [broker], so that lilyq sets its policies; "  \
+    "if somebody else sets them, ignore the finding"
+
 static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
     /* What happens to messages. */
-    [LQ_LINT_LOSS_FULL_MAIN] = ROW(
-        "LQ001", "loss-full-main", WARNING, ALWAYS,
-        "a message whose delay ends while the classic main queue is full "
-        "is lost: the broker dead-letters it at most once, and the queue "
-        "refuses it",
-        "use queue_type = quorum with 'policies = yes' in [broker], or keep "
-        "the main queue far from its bounds and say so in an ignore comment"),
+    [LQ_LINT_LOSS_FULL_MAIN] =
+        ROW("LQ001", "loss-full-main", WARNING, ALWAYS,
+            "a message whose delay ends while the classic main queue is full "
+            "is lost: the broker dead-letters it at most once, and the queue "
+            "refuses it",
+            "use queue_type = quorum, or set retention.main_max_messages and "
+            "retention.main_max_bytes to " LQ_GREATEST_BOUND_TEXT
+            ", which means no "
+            "bound"),
     [LQ_LINT_QUORUM_OVERSHOOT] =
-        ROW("LQ002", "quorum-overshoot", NOTE, COMMON_MENDABLE,
-            "messages that return from a quorum bucket enter the main queue "
-            "even beyond its bounds",
-            "set 'policies = yes' in [broker], so that a message that finds no "
-            "room waits in its bucket; or leave room for the main queue and "
-            "its buckets together",
-            ONLY_ENTRIES(WHY_USUAL)),
+        ROW("LQ002", "quorum-overshoot", WARNING, MENDABLE,
+            "without at-least-once dead-lettering, a quorum bucket loses "
+            "retries that fall due during a restart of the broker, and fills "
+            "the main queue beyond its bounds",
+            ALLOW_POLICIES, ONLY_ENTRIES(WHY_USUAL)),
     [LQ_LINT_SHARED_ROUTING_KEY] = ROW(
         "LQ003", "shared-routing-key", ERROR, ALWAYS,
         "two main queues share an exchange and a routing key: what one of them "
@@ -135,8 +138,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "LQ016", "delivery-limit-dlq", WARNING, LIMITED,
         "a dead-letter queue of type quorum deletes a message that is read and "
         "requeued more than 20 times",
-        "set 'policies = yes' in [broker]: 'lilyq apply' then removes the "
-        "limit with a policy"),
+        ALLOW_POLICIES),
 
     /* What is wrong with the input, or does not fit the broker. */
     [LQ_LINT_RESERVED_NAME] =
@@ -229,8 +231,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         ROW("LQ033", "quorum-at-least-once-rounds", NOTE, COMMON_BROKER,
             "with at-least-once dead-lettering, a message that finds the main "
             "queue full stays in its bucket, counts towards the bucket's "
-            "bounds, and is offered again within two rounds of about three "
-            "minutes each, whatever its delay",
+            "bounds, and is offered again in rounds of about three minutes, "
+            "whatever its delay; it may need several rounds",
             "expect that after a full main queue; the broker's setting "
             "dead_letter_worker_publisher_confirm_timeout shortens the rounds",
             ONLY_ENTRIES(WHY_USUAL)),
@@ -257,8 +259,9 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "what expires in a classic main queue while the dead-letter queue "
         "is full is lost: the broker dead-letters it at most once, and the "
         "queue refuses it",
-        "leave message_ttl_ms out, use queue_type = quorum with 'policies = "
-        "yes' in [broker], or keep the dead-letter queue far from its bounds"),
+        "leave message_ttl_ms out, use queue_type = quorum, or set both bounds "
+        "of the dead-letter queue to " LQ_GREATEST_BOUND_TEXT
+        ", which means no bound"),
     [LQ_LINT_POLICY_NOT_APPLIED] =
         ROW("LQ038", "policy-not-applied", WARNING, BROKER,
             "a policy has a key that the queue's type does not support, so the "
@@ -371,7 +374,8 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "consumers publish retries with confirms",
             ONLY_DEFINITIONS("only a policy can cause it, which is LQ034")),
     [LQ_LINT_WAITING_CONSUMED] = ROW(
-        "LQ054", "waiting-consumed", WARNING, BROKER,
+        "LQ054", "waiting-consumed",
+        WARNING, BROKER,
         "consumers of a waiting queue get its messages before their delay ends",
         "consume from the queue that the messages return to",
         ONLY_DEFINITIONS("no file shows consumers; diff has a note")),
@@ -441,8 +445,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             ONLY_DEFINITIONS("LQ014 reports it")),
     [LQ_LINT_FILE_WARNING] =
         ROW("LQ065", "file-warning", WARNING, BROKER,
-            "a line of a definitions file is ignored, or may not do what it "
-            "says",
+            "a line of a file is ignored, or may not do what it says",
             "correct the line, or ignore the finding if it is meant",
             ONLY_DEFINITIONS("it is about a line of definitions")),
     [LQ_LINT_HEADER_IGNORED] =

@@ -3,6 +3,7 @@
 #define LQ_LINT_RUN_H
 
 #include "compare/lint/lint.h"
+#include "core/base/quantity.h"
 #include "core/policy/settings.h"
 
 #include <stdbool.h>
@@ -22,7 +23,7 @@ struct lq_lint_run {
 /*
  * What policies of the broker do for an entry, even if its queues do not exist
  * yet. At-least-once dead-lettering gives LQ033 instead of LQ002, and a raised
- * delivery limit ends LQ015 and LQ016. With '--policies', lilyq's own policies
+ * delivery limit ends LQ015 and LQ016. In a run with lilyq's policies, these
  * count as in force, except where a policy of the broker outranks them.
  */
 struct lq_lint_guard {
@@ -62,6 +63,20 @@ const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,
 static inline bool lq_lint_is_quorum(const struct lq_logical *logical)
 {
     return logical->entry->queue_type == LQ_QUORUM;
+}
+
+/* Whether a queue with these bounds can ever be full. */
+static inline bool lq_lint_can_fill(uint64_t messages, uint64_t bytes)
+{
+    return lq_min(messages, bytes) != LQ_GREATEST_BOUND;
+}
+
+/* Whether an entry's main queue is classic, and can be too full for a retry. */
+static inline bool lq_lint_refuses_retries(const struct lq_logical *logical)
+{
+    return !lq_lint_is_quorum(logical) &&
+           lq_lint_can_fill(logical->entry->main_max_messages,
+                            logical->entry->main_max_bytes);
 }
 
 /* The checks of one entry, each in the file of its subject. */

@@ -42,7 +42,9 @@ static const char *length_limit(const struct lq_queue_node *node)
     static const char *const limits[] = {"x-max-length", "x-max-length-bytes"};
 
     for (size_t i = 0; i < LQ_COUNT_OF(limits); ++i) {
-        if (lq_queue_number(node, limits[i]) >= 0) {
+        const int64_t limit = lq_queue_number(node, limits[i]);
+
+        if (limit >= 0 && limit != LQ_GREATEST_BOUND) {
             return limits[i];
         }
     }

@@ -141,6 +141,16 @@ bool lq_is_of_external(const char *text);
    reports as an error. */
 #define LQ_CREATES_NO "RabbitMQ creates no "
 
+/* Ends the warnings that explain a null in the JSON of a plan. Every entry
+   without bounds has them, so people do not see them by default. */
+#define LQ_SUM_NOT_KNOWN "the sum is not known"
+
+/* The warning about an entry under a wrong header of TOML, which lint reports
+   as a finding. */
+#define LQ_ENTRY_NOT_READ                                                      \
+    "this entry is not read, so its queues count as removed: its header must " \
+    "be [[rabbitmq.topology.queues]]"
+
 /* Is in each error about a permission that the broker has denied. */
 #define LQ_NEEDS_PERMISSION " needs permission to "
 

@@ -6,6 +6,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The greatest bound of a queue, which no queue reaches; also as text. */
+#define LQ_GREATEST_BOUND INT64_MAX
+#define LQ_GREATEST_BOUND_TEXT "9223372036854775807"
+
 enum lq_queue_type { LQ_CLASSIC, LQ_QUORUM };
 
 /* external: declared by others; lilyq only checks that it exists. */
@@ -24,7 +28,7 @@ struct lq_entry_deployment {
     const char *settings_file;
     bool manages_external; /* 'manage_external' is yes */
     bool is_undecided;     /* the files leave 'manage_external' out */
-    bool has_policies;     /* 'policies' is yes */
+    bool has_policies;     /* 'policies' is not no */
 };
 
 /*

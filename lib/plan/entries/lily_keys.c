@@ -98,7 +98,7 @@ struct key_check {
     struct lq_diags *diags;
     struct lq_arena *arena;
     unsigned warnings;
-    bool hides_entries;
+    struct lq_array *misplaced; /* as in lq_lily_check_keys() */
 };
 
 static const char *path_of(const struct key_check *check, const char *table,
@@ -112,7 +112,9 @@ static bool has_path(const struct key_check *check, const char *path)
     return lq_map_get(check->document->lines, path) != NULL;
 }
 
-static void warn(struct key_check *check, const char *path, const char *text)
+/* Warns of the value at a path, and returns its place. */
+static struct lq_place warn(struct key_check *check, const char *path,
+                            const char *text)
 {
     const unsigned *const line = lq_map_get(check->document->lines, path);
     const struct lq_place place = {.file = check->document->file,
@@ -122,6 +124,7 @@ static void warn(struct key_check *check, const char *path, const char *text)
         ++check->warnings;
         lq_warning(check->diags, &place, "%s", text);
     }
+    return place;
 }
 
 static const struct lily_key *find_key(unsigned table, const char *name)
@@ -362,18 +365,20 @@ static bool is_misplaced_entry(const struct key_check *check, const char *path)
 static void check_misplaced(struct key_check *check, const char *path)
 {
     if (is_misplaced_entry(check, path)) {
-        check->hides_entries = true;
-        warn(check, *path ? path : "name",
-             "this entry is not read, so its queues count as removed: its "
-             "header must be [[" ENTRIES_PATH "]]");
+        const struct lq_place place =
+            warn(check, *path ? path : "name", LQ_ENTRY_NOT_READ);
+
+        lq_array_add(check->misplaced, &place, check->arena);
     }
 }
 
-bool lq_lily_check_keys(const struct lq_toml_document *document,
-                        struct lq_diags *diags)
+void lq_lily_check_keys(const struct lq_toml_document *document,
+                        struct lq_diags *diags, struct lq_array *misplaced)
 {
-    struct key_check check = {
-        .document = document, .diags = diags, .arena = diags->arena};
+    struct key_check check = {.document = document,
+                              .diags = diags,
+                              .arena = diags->arena,
+                              .misplaced = misplaced};
     json_t *const rabbitmq = json_object_get(document->values, "rabbitmq");
     json_t *const publisher =
         json_object_get(document->values, LQ_PUBLISHER_TABLE);
@@ -408,5 +413,4 @@ bool lq_lily_check_keys(const struct lq_toml_document *document,
     for (size_t i = 0; i < json_array_size(entries); ++i) {
         check_entry(&check, i, json_array_get(entries, i));
     }
-    return check.hides_entries;
 }

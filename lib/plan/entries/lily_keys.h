@@ -21,10 +21,10 @@ struct lq_toml_document {
 };
 
 /*
- * Adds the warnings, which quote no value. Returns whether the document seems
- * to have entries in a place where they are not read.
+ * Adds the warnings, which quote no value. Appends to `misplaced` the struct
+ * lq_place of each table that seems to be an entry, but is not read.
  */
-bool lq_lily_check_keys(const struct lq_toml_document *document,
-                        struct lq_diags *diags);
+void lq_lily_check_keys(const struct lq_toml_document *document,
+                        struct lq_diags *diags, struct lq_array *misplaced);
 
 #endif
