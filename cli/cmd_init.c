@@ -1,36 +1,34 @@
 #include "command.h"
 #include "core/base/text.h"
+#include "core/model/owner_name.h"
 #include "core/model/schema.h"
 #include "input.h"
 #include "output.h"
 #include "owner.h"
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
+#include <unistd.h>
 
 static const struct option_row option_full = {
     .name = "full", .help = "list and explain every key"};
 static const struct option_row *const options[] = {&option_printed_owner,
                                                    &option_full, NULL};
 
-/* The sample entry's header. Its comment lets it pass '--fail-on warning'. */
-#define SAMPLE_HEADER                                                          \
-    "# A classic queue loses the retries that return while it is full. If it " \
-    "may\n"                                                                    \
-    "# fill up, set queue_type = quorum, and policies = yes in [broker].\n"    \
-    "; lilyq:ignore LQ001 consumers keep this queue far below its bounds\n"    \
-    "[queue:orders.created]\n"
-
 /* Plans the same topology as the file of --full. */
 static const char short_file[] =
-    "# 'lilyq plan --fail-on warning' checks this file in CI, 'lilyq apply' "
-    "deploys\n"
-    "# it, and 'lilyq diff' finds drift. All keys: 'lilyq init --full'.\n"
-    "\n" SAMPLE_HEADER "exchange_name = orders\n"
+    "# 'lilyq plan' checks this file in CI, 'lilyq apply' deploys it, and\n"
+    "# 'lilyq diff' finds drift. All keys: 'lilyq init --full'.\n"
+    "\n"
+    "[queue:orders.created]\n"
+    "exchange_name = orders\n"
     "routing_key = orders.created\n"
     "retry_attempts = 3\n"
     "\n"
     "[defaults]\n"
+    "queue_type = quorum\n"
     "retention.main_max_messages = 100000\n"
     "retention.main_max_bytes = 1GiB\n"
     "retention.retry_bucket_max_messages = 10000\n"
@@ -40,8 +38,7 @@ static const char short_file[] =
     "\n"
     "[broker]\n"
     ";url = amqp://localhost:5672\n"
-    ";management_url = http://localhost:15672\n"
-    ";policies = yes\n";
+    ";management_url = http://localhost:15672\n";
 
 /* Has no entry, since one would take the place of those in Lily's file. */
 static const char settings_file[] =
@@ -52,30 +49,46 @@ static const char settings_file[] =
     "[broker]\n"
     ";management_url = http://localhost:15672\n"
     "\n"
-    "# Sets the policies that keep quorum queues from losing messages.\n"
-    ";policies = yes\n"
-    "\n"
     "# lilyq deploys the entries with topology_ownership = \"external\". "
     "Their\n"
     "# consumers declare nothing, so a release need not stop them.\n"
-    ";manage_external = yes\n"
-    "\n"
-    "# Lets 'lilyq sync' delete what leaves Lily's file.\n";
+    ";manage_external = yes\n";
 
-/* Prints the line of a key; as a comment, unless the file needs the key. */
-static void print_value(struct invocation *invocation, const struct lq_key *key)
+/*
+ * The working directory's name, with one '-' for characters that an owner
+ * cannot have. "" if the name has no other characters, or is unknown.
+ */
+static const char *directory_as_owner(struct lq_arena *arena)
 {
-    const char *const owner =
-        key == &lq_keys[LQ_BROKER_KEY_owner]
-            ? option_text(invocation, &option_printed_owner)
-            : NULL;
-    const bool is_set = owner ||
-                        (key->required && key->section == LQ_SECTION_QUEUE) ||
-                        key == lq_key_of(LQ_RETRY_ATTEMPTS);
-    const char *const usual = key->example ? key->example : key->default_text;
+    char path[PATH_MAX];
+    char *const slash = getcwd(path, sizeof(path)) ? strrchr(path, '/') : NULL;
+    const char *owner = "";
 
-    output_format(&invocation->output, "%s%s = %s\n", is_set ? "" : ";",
-                  key->name, owner ? owner : usual);
+    for (const char *at = slash; at && *at;) {
+        const size_t length = strspn(at, LQ_OWNER_CHARACTERS);
+
+        if (length > 0) {
+            owner = lq_joined(arena, owner, "-", lq_strndup(arena, at, length));
+        }
+        at += length + strcspn(at + length, LQ_OWNER_CHARACTERS);
+    }
+    return lq_format(arena, "%.*s", LQ_OWNER_MAX_BYTES, owner);
+}
+
+/* The value that a key has in the file of --full; NULL: it is a comment. */
+static const char *value_of(const struct lq_key *key, const char *owner)
+{
+    if (key == &lq_keys[LQ_BROKER_KEY_owner] ||
+        key == &lq_keys[LQ_BROKER_KEY_policy_name]) {
+        return owner;
+    }
+    if (key == lq_key_of(LQ_QUEUE_TYPE)) {
+        return "quorum";
+    }
+    return (key->required && key->section == LQ_SECTION_QUEUE) ||
+                   key == lq_key_of(LQ_RETRY_ATTEMPTS)
+               ? key->example
+               : NULL;
 }
 
 /* Keys that belong together are printed together, in the schema's order. */
@@ -108,10 +121,11 @@ static enum group group_of(const struct lq_key *key)
 }
 
 static void print_key(struct invocation *invocation, const struct lq_key *key,
-                      bool is_for_lily)
+                      const char *owner, bool is_for_lily)
 {
     struct output *const output = &invocation->output;
     struct lq_arena *const arena = invocation->arena;
+    const char *const value = value_of(key, owner);
 
     output_text(output, "\n");
     output_wrapped(output, "# ", "# ",
@@ -121,12 +135,14 @@ static void print_key(struct invocation *invocation, const struct lq_key *key,
                                    key_accepts(arena, key),
                                    key->default_text ? ", by default " : "",
                                    key->default_text ? key->default_text : ""));
-    if (is_for_lily && (lq_str_equal(key->name, "policies") ||
-                        lq_str_equal(key->name, "manage_external"))) {
+    if (value) {
+        output_format(output, "%s = %s\n", key->name, value);
+    } else if (is_for_lily && key == &lq_keys[LQ_BROKER_KEY_manage_external]) {
         output_format(output, ";%s = yes\n", key->name);
-        return;
+    } else {
+        output_format(output, ";%s = %s\n", key->name,
+                      key->example ? key->example : key->default_text);
     }
-    print_value(invocation, key);
 }
 
 static const struct {
@@ -137,7 +153,7 @@ static const struct {
     {GROUP_QUEUE,
      "The entry of one queue; add one for each. Its name follows 'queue:', "
      "and is also the name of its main queue.",
-     SAMPLE_HEADER},
+     "[queue:orders.created]\n"},
     {GROUP_DEFAULTS,
      "Values for all queues of this file. Any queue key except the name can be "
      "here; a queue's own key overrides it. So does a section such as "
@@ -157,8 +173,8 @@ static const struct {
      "through the entry's own exchange and key.",
      ";[bindings:orders.created]\n"},
     {GROUP_BROKER,
-     "The broker that lilyq connects to, unless its options or the "
-     "environment name another. A value may be ${env:NAME} or ${file:/path}, "
+     "The broker that lilyq connects to, unless '--url' or "
+     "LILYQ_URL names another. A value may be ${env:NAME} or ${file:/path}, "
      "and is then read from there. What is different in an environment can "
      "be in a section such as [broker:staging], for '--env staging'.",
      "[broker]\n"},
@@ -167,43 +183,46 @@ static const struct {
 static enum exit_code run_command(struct invocation *invocation)
 {
     struct output *const output = &invocation->output;
+    const char *const given = option_text(invocation, &option_printed_owner);
+    const char *const owner =
+        given ? given : directory_as_owner(invocation->arena);
 
     if (!owner_is_valid(invocation)) {
         return EXIT_INVALID;
+    }
+    if (invocation->arena->failed) {
+        return command_out_of_memory(invocation);
+    }
+    if (!*owner) {
+        return command_refuse(invocation,
+                              "this directory's name gives no owner: name one "
+                              "with '--owner', as " LQ_OWNER_RULE);
     }
     const char *const lily_file = input_lily_file(invocation);
     if (lily_file) {
         report_note(invocation, "no sample entry: the entries are those of %s",
                     lq_shown(invocation->arena, lily_file));
     }
-    if (lily_file && !option_text(invocation, &option_full)) {
-        output_text(output, settings_file);
-        print_value(invocation, &lq_keys[LQ_BROKER_KEY_owner]);
-        return output_finish(invocation);
-    }
     if (!option_text(invocation, &option_full)) {
-        output_text(output, short_file);
-        if (option_text(invocation, &option_printed_owner)) {
-            print_value(invocation, &lq_keys[LQ_BROKER_KEY_owner]);
-        } else {
-            output_text(output, ";owner = shop ; lets 'lilyq sync' delete what "
-                                "leaves this file\n");
-        }
+        output_format(output,
+                      "%s\n"
+                      "# Each deployment in a virtual host needs a name of its "
+                      "own. The owner lets\n"
+                      "# 'lilyq sync' delete what leaves the files.\n"
+                      "owner = %s\n"
+                      "policy_name = %s\n",
+                      lily_file ? settings_file : short_file, owner, owner);
         return output_finish(invocation);
     }
     output_format(output, "# lilyq.ini: %s, see lilyq.ini(5)\n",
                   lily_file ? "settings for the entries in Lily's file"
                             : "queue entries");
-    output_text(
-        output,
-        "#\n"
-        "#   lilyq plan --fail-on warning   checks this file, without a "
-        "broker\n"
-        "#   lilyq apply                    declares what is missing\n"
-        "#   lilyq diff                     finds where a broker "
-        "differs\n"
-        "#   lilyq sync                     also replaces and removes\n"
-        "#\n");
+    output_text(output, "#\n"
+                        "#   lilyq plan    checks this file, without a broker\n"
+                        "#   lilyq apply   declares what is missing\n"
+                        "#   lilyq diff    finds where a broker differs\n"
+                        "#   lilyq sync    also replaces and removes\n"
+                        "#\n");
     output_wrapped(output, "# ", "# ",
                    lily_file
                        ? "Lines that start with '#' or ';' are comments. Add "
@@ -221,7 +240,7 @@ static enum exit_code run_command(struct invocation *invocation)
         for (const struct lq_key *key = lq_keys; key < lq_keys + lq_key_count;
              ++key) {
             if (group_of(key) == parts[i].group && key != lq_key_of(LQ_NAME)) {
-                print_key(invocation, key, lily_file != NULL);
+                print_key(invocation, key, owner, lily_file != NULL);
             }
         }
     }
@@ -232,11 +251,13 @@ const struct command cmd_init = {
     .name = "init",
     .synopsis = "",
     .summary = "print a file to start from",
-    .about = "Prints a short configuration with one queue entry. With --full, "
-             "the file lists and explains every key. Beside the entries of a "
-             "lily.toml, it has no entry.",
-    .examples = "  lilyq init --owner shop > lilyq.ini\n"
-                "  lilyq plan -o tree --fail-on warning\n"
+    .about =
+        "Prints a short configuration with one entry of quorum queues. Its "
+        "owner is the directory's name, unless --owner names one. With --full, "
+        "the file lists and explains every key. Beside the entries of a "
+        "lily.toml, it has no entry.",
+    .examples = "  lilyq init > lilyq.ini\n"
+                "  lilyq plan -o tree\n"
                 "  lilyq apply\n"
                 "  lilyq diff\n",
     .common = {"owner", "full"},

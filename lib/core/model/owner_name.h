@@ -8,6 +8,11 @@
 /* What a name is, to follow "must be". */
 #define LQ_OWNER_RULE "1 to 100 ASCII letters, digits, '.', '_' or '-'"
 
+/* The parts of that rule. */
+#define LQ_OWNER_MAX_BYTES 100
+#define LQ_OWNER_CHARACTERS                                                    \
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+
 /* The top-level member that names the owner of a definitions file. */
 #define LQ_OWNER_MEMBER "lilyq_owner"
 
