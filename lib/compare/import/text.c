@@ -3,7 +3,9 @@
 #include "compare/import/sections.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
+#include "core/model/owner_name.h"
 #include "core/model/schema.h"
+#include "core/policy/own_policies.h"
 #include "plan/entries/spelling.h"
 
 #include <string.h>
@@ -149,6 +151,51 @@ static void add_defaults(struct file *file)
     }
 }
 
+/* The 'policy_name' of the at-least-once policy of a main queue, or NULL. */
+static const char *policy_name_of(const struct lq_policies *policies,
+                                  const char *queue, struct lq_arena *arena)
+{
+    const struct lq_live_policy *const policy =
+        lq_policies_find(policies, LQ_TARGET_QUORUM, queue).policy.policy;
+
+    if (!policy ||
+        lq_policy_slot_of(policy->name).kind != LQ_POLICY_AT_LEAST_ONCE) {
+        return NULL;
+    }
+    const char *const name = policy->name + strlen(LQ_OWN_POLICY_PREFIX);
+    const char *const end = strstr(name, "-at-least-once");
+
+    return end ? lq_strndup(arena, name, (size_t)(end - name)) : NULL;
+}
+
+/* Keeps the name of lilyq's policies, so that apply does not set a second set.
+ */
+static void add_policy_name(struct file *file)
+{
+    const struct lq_import *const import = file->import;
+    const char *found = NULL;
+    struct lq_policies policies;
+
+    if (lq_policies_init(&policies, import->live, import->arena) != LQ_OK) {
+        return;
+    }
+    for (size_t i = 0; i < import->entries.count; ++i) {
+        const char *const name =
+            policy_name_of(&policies, entry_at(import, i)->values[LQ_NAME].text,
+                           import->arena);
+
+        if (name && found && !lq_str_equal(name, found)) {
+            return; /* the entries of several teams */
+        }
+        found = name ? name : found;
+    }
+    if (found && lq_owner_name_valid(found, strlen(found))) {
+        lq_buffer_add(
+            &file->buffer,
+            lq_format(import->arena, "\n[broker]\npolicy_name = %s\n", found));
+    }
+}
+
 static void add_comments(struct lq_buffer *buffer, const struct lq_array *texts)
 {
     for (size_t i = 0; i < texts->count; ++i) {
@@ -167,6 +214,7 @@ const char *lq_import_text(const struct lq_import *import)
                       lq_format(import->arena, "imported from %s, vhost '%s'",
                                 live->source,
                                 lq_shown(import->arena, live->vhost)));
+    add_policy_name(&file);
     add_defaults(&file);
     for (size_t i = 0; i < import->entries.count; ++i) {
         const struct lq_import_entry *const entry = entry_at(import, i);
