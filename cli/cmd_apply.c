@@ -353,7 +353,6 @@ static enum exit_code finish(struct invocation *invocation,
                              const struct target *target,
                              const struct lilyq_report *report)
 {
-    const struct lilyq_counts *const set = &report->policies;
     enum exit_code printed = EXIT_DONE;
     enum exit_code code = EXIT_DONE;
 
@@ -371,14 +370,10 @@ static enum exit_code finish(struct invocation *invocation,
     } else {
         remedy_report_commands(invocation, false);
     }
-    /* what to know about the policies: if any are set, or a key has no effect
-     */
     if (policies && !definitions_only(invocation) &&
         (report->ending == LILYQ_APPLIED ||
-         report->ending == LILYQ_ENDED_DRY) &&
-        (set->created + set->updated + set->pending > 0 || set->existing == 0 ||
-         policy_options_skip_limit(invocation, report->version))) {
-        policy_options_tell(invocation, report->version);
+         report->ending == LILYQ_ENDED_DRY)) {
+        policy_options_tell(invocation, policies, report->version);
     }
     return code == EXIT_DONE ? printed : code;
 }
@@ -542,10 +537,9 @@ static enum exit_code run_command(struct invocation *invocation)
         return EXIT_INVALID;
     }
     if (policies && mode_of(invocation) == LILYQ_NO_PREFLIGHT) {
-        return command_refuse(
-            invocation,
-            "'--no-preflight' needs '--no-policies', as the file has "
-            "[broker] policies");
+        return command_refuse(invocation,
+                              "'--no-preflight' cannot set the policies of the "
+                              "entries: leave it out");
     }
     code = findings_show_errors(invocation, policies);
     if (code == EXIT_DONE) {
@@ -573,8 +567,9 @@ const struct command cmd_apply = {
         "the outcome. It never deletes or changes what is declared, and leaves "
         "alone what exists as planned, so you can run it again at any time. It "
         "checks everything first; with '--dry-run' it stops there, and exits "
-        "with 3 when something is missing. With '--policies' it first sets its "
-        "own policies, and changes those that differ.\n"
+        "with 3 when something is missing. For quorum entries it first sets "
+        "lilyq's policies, and changes those that differ; that needs the "
+        "management API and the tag policymaker.\n"
         "\n"
         "A FILE may be a RabbitMQ definitions file. Its missing policies are "
         "set; one that differs is changed only with '--policies'.\n"
@@ -583,8 +578,8 @@ const struct command cmd_apply = {
         "the owner's list, so that 'lilyq sync' deletes what later leaves the "
         "file.\n"
         "\n"
-        "The broker is the first of: --url, the environment variables "
-        "LILYQ_URL, RABBITMQ_URL and AMQP_URL, [broker] in the file, and "
+        "The broker is the first of: --url, LILYQ_URL, the broker that the "
+        "files name, RABBITMQ_URL, AMQP_URL, and "
         "amqp://guest:guest@localhost:5672/%2F. Several URLs, separated by "
         "commas, are tried in turn. The password may also be in the "
         "environment variable LILYQ_PASSWORD.\n"
@@ -595,7 +590,7 @@ const struct command cmd_apply = {
     .examples = "  lilyq apply --dry-run\n"
                 "  lilyq apply --url amqps://deployer@rabbit/shop "
                 "--password-file secret\n",
-    .common = {"dry-run", "url", "password-file", "env", "policies"},
+    .common = {"dry-run", "url", "management-url", "password-file", "env"},
     .operands = OPERAND_PLAN,
     .traits = {.use = USE_DECLARE,
                .deploys = true,

@@ -17,14 +17,6 @@ static const char *const formats[] = {
 
 static const struct option_row format_option =
     OPTION_FORM("findings", formats, "text");
-/* Warnings pass by default: every classic entry with retries has one. */
-static const struct option_row fail_on_option = {
-    .name = "fail-on",
-    .kind = OPTION_CHOICE,
-    .metavar = "SEVERITY",
-    .choices = findings_severities,
-    .preset = "error",
-    .help = "exit with 3 when a finding is at least this severe"};
 static const struct option_row window_option = {
     .name = "max-retry-window",
     .metavar = "DURATION",
@@ -39,11 +31,19 @@ static const struct option_row all_option = {
     .help =
         "check every queue of the vhost, whoever declared it; needs no file"};
 
-static const struct option_row *const options[] = {
-    &all_option,  &option_ignore,      &format_option,   &option_input,
-    &option_env,  &option_only_entry,  &fail_on_option,  &window_option,
-    &disk_option, &option_definitions, &option_policies, &option_no_policies,
-    NULL};
+static const struct option_row *const options[] = {&all_option,
+                                                   &option_ignore,
+                                                   &format_option,
+                                                   &option_input,
+                                                   &option_env,
+                                                   &option_only_entry,
+                                                   &option_fail_on_severity,
+                                                   &window_option,
+                                                   &disk_option,
+                                                   &option_definitions,
+                                                   &option_policies,
+                                                   &option_no_policies,
+                                                   NULL};
 
 /* Whether the default file has no entries, but there is a vhost to check. */
 static bool has_only_broker(const struct invocation *invocation)
@@ -87,7 +87,7 @@ static enum exit_code lint(struct invocation *invocation,
                            struct lilyq_lint_options wanted)
 {
     const struct lilyq_lint_style style = {
-        .fails_from = findings_severity(invocation, &fail_on_option),
+        .fails_from = findings_severity(invocation),
         .colour = invocation->reporter.output_colour,
         .columns = invocation->reporter.output_columns,
     };
@@ -122,7 +122,7 @@ static enum exit_code lint(struct invocation *invocation,
     findings_tell_unchecked(invocation);
     report_note(invocation, "%s", findings_counted(invocation->arena, &found));
     input_tell_left_out(invocation, "checked");
-    return findings_fail(&found, style.fails_from) ? EXIT_DRIFT : EXIT_DONE;
+    return findings_fail(invocation, &found) ? EXIT_DRIFT : EXIT_DONE;
 }
 
 static enum exit_code lint_all_queues(struct invocation *invocation,
@@ -212,9 +212,7 @@ static enum exit_code run_command(struct invocation *invocation)
     if (code == EXIT_DONE && has_only_broker(invocation)) {
         code = option_set(invocation, LILYQ_OPTION_ALL_QUEUES, 1);
     }
-    if (wanted.policies) {
-        wanted.broker_version = wanted.policies->broker_version;
-    }
+    wanted.broker_version = policies.broker_version;
     return code == EXIT_DONE ? lint(invocation, wanted) : code;
 }
 
@@ -226,19 +224,20 @@ const struct command cmd_lint = {
         "Finds what would lose, repeat or stall messages in the topology that "
         "'lilyq plan' prints. For each finding it prints the place, what "
         "happens and what to do. It needs no broker; with --management-url or "
-        "--definitions it also checks the policies and bindings of one. With "
-        "--policies it assumes that the policies that 'lilyq policies' prints "
-        "are set. lilyq-lint(7) explains every code.\n"
+        "--definitions it also checks the policies and bindings of one. It "
+        "assumes that the policies that 'lilyq apply' sets are in "
+        "force. lilyq-lint(7) explains every code.\n"
         "\n"
         "With --all-queues it checks any topology instead: it follows the dead "
         "letters of every queue of a vhost, and needs no file.\n"
         "\n"
-        "It exits with 3 when there is an error; --fail-on changes the "
+        "It exits with 3 when there is a warning or an error; --fail-on "
+        "changes the "
         "severity. A comment on or above a line of an INI file suppresses a "
         "finding:\n"
         "\n"
-        "  ; lilyq:ignore LQ001 the queue is drained within seconds",
-    .examples = "  lilyq lint --fail-on warning\n"
+        "  ; lilyq:ignore LQ012 a cache, which may be lost",
+    .examples = "  lilyq lint\n"
                 "  lilyq lint definitions.json\n",
     .common = {"output", "fail-on", "all-queues", "management-url"},
     .operands = OPERAND_FILES,

@@ -1,15 +1,11 @@
 #include "command.h"
 #include "connection.h"
 #include "core/base/text.h"
-#include "core/base/yes.h"
 #include "definitions.h"
 #include "findings.h"
 #include "input.h"
 #include "output.h"
 #include "policy.h"
-
-#define NEEDS_DECLARATIONS                                                     \
-    "needs '--output' definitions, kubernetes or terraform"
 
 static const char *const formats[] = {
     [LILYQ_FORMAT_JSON] = "json",
@@ -52,16 +48,8 @@ static const struct option_row boot_option = {
     .sets = LILYQ_OPTION_AT_BOOT,
     .help = "definitions that a node loads at boot: with the virtual host"};
 
-static const struct option_row fail_on_option = {
-    .name = "fail-on",
-    .kind = OPTION_CHOICE,
-    .metavar = "SEVERITY",
-    .choices = findings_severities,
-    .preset = "no failure",
-    .help = "exit with 3 when a finding of lint is at least this severe"};
-
 static const struct option_row *const options[] = {&format_option,
-                                                   &fail_on_option,
+                                                   &option_fail_on_severity,
                                                    &option_ignore,
                                                    &option_input,
                                                    &option_env,
@@ -92,10 +80,7 @@ static bool is_consistent(const struct invocation *invocation)
     }
     if (format_of(invocation) != LILYQ_FORMAT_KUBERNETES) {
         return options_absent(invocation, about_kubernetes,
-                              "needs '--output kubernetes'") &&
-               (declarations[format_of(invocation)] ||
-                option_absent(invocation, &option_policies,
-                              NEEDS_DECLARATIONS));
+                              "needs '--output kubernetes'");
     }
     if (!option_text(invocation, &cluster_option)) {
         command_refuse(invocation,
@@ -106,82 +91,26 @@ static bool is_consistent(const struct invocation *invocation)
     return true;
 }
 
-/* Shows what lint finds. `found` has its counts only under '--fail-on'. */
-static enum exit_code check_plan(struct invocation *invocation,
-                                 struct lilyq_policy_options policies,
-                                 struct lilyq_findings *found)
+/*
+ * Says how printed policies may differ from what is meant. Unlike apply,
+ * another tool overwrites the policy of another team.
+ */
+static enum exit_code tell_policies(struct invocation *invocation,
+                                    const struct lilyq_policy_options *printed)
 {
-    struct lilyq_lint_options wanted = {.broker_version =
-                                            policies.broker_version};
-
-    *found = (struct lilyq_findings){0};
-    if (!option_text(invocation, &fail_on_option)) {
-        return findings_show_errors(invocation, NULL);
-    }
+    bool owns_vhost = false;
     const enum exit_code code =
-        policy_options_settle(invocation, &policies, &wanted.policies);
+        input_answer(invocation, "owns_vhost", &owns_vhost);
 
-    if (wanted.policies) {
-        wanted.broker_version = policies.broker_version;
-    }
-    return code == EXIT_DONE
-               ? findings_show(invocation, &wanted,
-                               findings_severity(invocation, &fail_on_option),
-                               found)
-               : code;
-}
-
-/*
- * A key of [broker], or NULL. Unlike input_setting(), this reports no problem:
- * a key that only decides on a warning must not fail the plan.
- */
-static const char *peek_key(const struct invocation *invocation,
-                            const char *key)
-{
-    const char *const environment = input_environment(invocation);
-    struct lilyq_setting setting;
-
-    if (environment &&
-        lilyq_set_environment(invocation->run, environment, NULL) != LILYQ_OK) {
-        return NULL;
-    }
-    return lilyq_broker_setting(invocation->run, key, &setting) == LILYQ_OK
-               ? setting.text
-               : NULL;
-}
-
-/*
- * Warns where another tool would treat the entries' policies differently from
- * apply, which sets them for 'policies = yes' and refuses to overwrite another
- * team's. `printed` is NULL if the output has no policies.
- */
-static void warn_of_policies(const struct invocation *invocation,
-                             const struct lilyq_planned *planned,
-                             const struct lilyq_policy_options *printed)
-{
-    const bool has_retention =
-        printed ? printed->dlq_retention_seconds > 0
-                : peek_key(invocation, "dlq_retention") != NULL;
-
-    /* external entries get no policy, and classic ones only for a retention */
-    if (planned->external == planned->logical_queues ||
-        (!planned->has_quorum_dlq && !has_retention)) {
-        return;
-    }
-    if (!printed && lq_is_yes(peek_key(invocation, "policies"))) {
-        report_warning(invocation,
-                       "the policies that [broker] asks for are not in the "
-                       "%s: add '--policies'",
-                       declarations[format_of(invocation)]);
-    }
-    if (printed && !printed->name &&
-        !lq_is_yes(peek_key(invocation, "owns_vhost"))) {
+    if (policy_options_tell(invocation, printed, printed->broker_version) &&
+        !printed->name && !owns_vhost) {
         report_warning(invocation,
                        "the policies have the default names, so two teams in "
                        "one vhost would overwrite each other's: set "
                        "'policy_name' in [broker] of lilyq.ini; see "
                        "lilyq-tools(7)");
     }
+    return code;
 }
 
 /* The exit code of a plan that has been printed. */
@@ -189,7 +118,7 @@ static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_findings *found)
 {
     findings_tell_unchecked(invocation);
-    if (!findings_fail(found, findings_severity(invocation, &fail_on_option))) {
+    if (!findings_fail(invocation, found)) {
         return EXIT_DONE;
     }
     report_error(invocation, "lint found %s",
@@ -205,8 +134,6 @@ static enum exit_code run_command(struct invocation *invocation)
     const char *const declares = declarations[format_of(invocation)];
     struct lilyq_render_options wanted = {
         .cluster = option_text(invocation, &cluster_option),
-        .policies =
-            option_text(invocation, &option_policies) ? &policies : NULL,
     };
     struct lilyq_planned planned;
     struct lilyq_findings found;
@@ -218,17 +145,23 @@ static enum exit_code run_command(struct invocation *invocation)
     code = input_plan(invocation);
     /* entries are the same in every virtual host */
     if (code == EXIT_DONE && !declares && !definitions_file(invocation) &&
-        !option_absent(invocation, &vhost_option, NEEDS_DECLARATIONS)) {
+        !option_absent(
+            invocation, &vhost_option,
+            "needs '--output' definitions, kubernetes or terraform")) {
         return EXIT_INVALID;
     }
-    if (code == EXIT_DONE && option_text(invocation, &option_policies)) {
-        code = policy_options_complete(invocation, &policies);
+    if (code == EXIT_DONE) {
+        code = policy_options_settle(invocation, &policies, &wanted.policies);
     }
     if (code == EXIT_DONE && declares) {
         code = connection_vhost(invocation, &wanted.vhost);
     }
     if (code == EXIT_DONE) {
-        code = check_plan(invocation, policies, &found);
+        code = findings_show(invocation,
+                             &(struct lilyq_lint_options){
+                                 .broker_version = policies.broker_version,
+                                 .policies = wanted.policies},
+                             &found);
     }
     if (code != EXIT_DONE) {
         return code;
@@ -256,11 +189,9 @@ static enum exit_code run_command(struct invocation *invocation)
                   "lilyq.ini"
                 : "");
     }
-    if (code == EXIT_DONE && wanted.policies && !definitions_only(invocation)) {
-        policy_options_tell(invocation, policies.broker_version);
-    }
-    if (code == EXIT_DONE && declares) {
-        warn_of_policies(invocation, &planned, wanted.policies);
+    if (code == EXIT_DONE && declares && wanted.policies &&
+        !definitions_only(invocation)) {
+        code = tell_policies(invocation, wanted.policies);
     }
     return code == EXIT_DONE ? conclude(invocation, &found) : code;
 }
@@ -274,10 +205,9 @@ const struct command cmd_plan = {
         "and dead-letter queue, and prints the result. It also checks and "
         "draws a RabbitMQ definitions file. It needs no broker.\n"
         "\n"
-        "It shows the errors that 'lilyq lint' finds in entries. With "
-        "--fail-on, it lints all files together, and exits with 3 for a "
-        "finding of that severity; in CI, use '--fail-on warning'.",
-    .examples = "  lilyq plan -o tree --fail-on warning\n"
+        "It also lints all files together, and exits with 3 for a warning or "
+        "an error; the plan is printed all the same.",
+    .examples = "  lilyq plan -o tree\n"
                 "  lilyq plan > plan.json\n",
     .common = {"output", "fail-on", "only"},
     .heading = "Plan, deploy and check",

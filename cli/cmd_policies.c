@@ -56,7 +56,7 @@ static enum exit_code run_command(struct invocation *invocation)
             "native retry needs RabbitMQ 4.3 or later, and queues of its "
             "own: it cannot share a queue with v2");
     } else if (code == EXIT_DONE) {
-        policy_options_tell(invocation, wanted.broker_version);
+        policy_options_tell(invocation, &wanted, wanted.broker_version);
     }
     return code;
 }
@@ -72,13 +72,12 @@ const struct command cmd_policies = {
              "  lilyq-at-least-once  buckets and main queues keep a message "
              "until its\n"
              "                       dead-letter target has it\n"
-             "  lilyq-dlq            DLQs do not drop messages read too often "
-             "(RabbitMQ 4.0)\n"
+             "  lilyq-dlq            DLQs do not drop messages read too often\n"
              "  lilyq-dlq-classic    classic DLQs, with --dlq-retention only\n"
              "\n"
              "Only one policy is in force for a queue: the one with the "
              "highest priority.",
-    .examples = "  lilyq policies -o rabbitmqctl --broker-version 4.0\n",
+    .examples = "  lilyq policies -o rabbitmqctl\n",
     .common = {"output", "vhost", "broker-version", "dlq-retention"},
     .heading = "Generate broker settings",
     .operands = OPERAND_FILES,

@@ -40,6 +40,7 @@ struct invocation {
     struct watch watch;
     struct lilyq_sink sink; /* what the library writes to `output` with */
     struct lilyq *run;      /* of the command; NULL before that runs */
+    bool has_policies;      /* the result of policy_options_settle() */
     bool has_shown_steps;   /* steps_show() was called */
     const struct lilyq_earlier *saved_plan; /* of an OPERAND_PLAN, or NULL */
     const char *saved_owner; /* of the file of '--steps', or NULL */

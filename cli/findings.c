@@ -10,7 +10,16 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *const findings_severities[] = {"error", "warning", "note", NULL};
+static const char *const severities[] = {"warning", "error", "note", "never",
+                                         NULL};
+
+const struct option_row option_fail_on_severity = {
+    .name = "fail-on",
+    .kind = OPTION_CHOICE,
+    .metavar = "SEVERITY",
+    .choices = severities,
+    .preset = "warning",
+    .help = "exit with 3 when a finding of lint is at least this severe"};
 
 const struct option_row option_ignore = {
     .name = "ignore",
@@ -20,21 +29,29 @@ const struct option_row option_ignore = {
     .help = "accept these findings of lint, '*' being any text; may be given "
             "several times"};
 
-enum lilyq_severity findings_severity(const struct invocation *invocation,
-                                      const struct option_row *option)
+enum lilyq_severity findings_severity(const struct invocation *invocation)
 {
-    static const enum lilyq_severity severities[] = {
-        LILYQ_SEVERITY_ERROR, LILYQ_SEVERITY_WARNING, LILYQ_SEVERITY_NOTE};
+    static const enum lilyq_severity of_choices[] = {
+        LILYQ_SEVERITY_WARNING, LILYQ_SEVERITY_ERROR, LILYQ_SEVERITY_NOTE,
+        LILYQ_SEVERITY_WARNING};
 
-    return severities[option_number(invocation, option)];
+    return of_choices[option_number(invocation, &option_fail_on_severity)];
 }
 
-bool findings_fail(const struct lilyq_findings *found,
-                   enum lilyq_severity fails_from)
+static bool reach(const struct lilyq_findings *found,
+                  enum lilyq_severity severity)
 {
     return found->errors > 0 ||
-           (found->warnings > 0 && fails_from < LILYQ_SEVERITY_ERROR) ||
-           (found->notes > 0 && fails_from < LILYQ_SEVERITY_WARNING);
+           (found->warnings > 0 && severity < LILYQ_SEVERITY_ERROR) ||
+           (found->notes > 0 && severity < LILYQ_SEVERITY_WARNING);
+}
+
+bool findings_fail(const struct invocation *invocation,
+                   const struct lilyq_findings *found)
+{
+    return !lq_str_equal_or_null(
+               option_text(invocation, &option_fail_on_severity), "never") &&
+           reach(found, findings_severity(invocation));
 }
 
 const char *findings_counted(struct lq_arena *arena,
@@ -48,14 +65,6 @@ const char *findings_counted(struct lq_arena *arena,
                        : "");
 }
 
-/* The value of plan's or lint's '--fail-on'; NULL: it is not given. */
-static const char *fail_on(const struct invocation *invocation)
-{
-    return invocation->command->traits.checks_files
-               ? option_named(invocation, "fail-on")
-               : NULL;
-}
-
 enum exit_code findings_check_names(struct invocation *invocation)
 {
     const enum lilyq_status status = lilyq_check_names(invocation->run);
@@ -65,7 +74,7 @@ enum exit_code findings_check_names(struct invocation *invocation)
         struct lilyq_problem problem = *next;
         const bool is_finding = lq_has_prefix(next->text, "LQ044 ");
 
-        if (is_finding && fail_on(invocation)) {
+        if (is_finding && invocation->command->traits.checks_files) {
             continue; /* findings_show() prints it */
         }
         /* the library calls it a warning, since it stops nothing */
@@ -87,30 +96,30 @@ bool findings_replace(const struct invocation *invocation,
                       const struct lilyq_problem *problem)
 {
     const struct command_traits *const traits = &invocation->command->traits;
-    const char *const severity = fail_on(invocation);
     const bool shows_warnings =
-        traits->lints || (severity && !lq_str_equal(severity, "error"));
+        traits->lints || (traits->checks_files &&
+                          findings_severity(invocation) < LILYQ_SEVERITY_ERROR);
 
-    /* a warning about a line of definitions is LQ065 */
+    /* these warnings are LQ065 */
     if (shows_warnings && problem->line > 0 &&
         (definitions_only(invocation) ||
-         lq_str_equal_or_null(problem->file, definitions_file(invocation)))) {
+         lq_str_equal_or_null(problem->file, definitions_file(invocation)) ||
+         lq_str_equal(problem->text, LQ_ENTRY_NOT_READ))) {
         return true;
     }
-    return (traits->lints || traits->deploys || severity) &&
+    return (traits->checks_files || traits->deploys) &&
            strstr(problem->text, "': " LQ_CREATES_NO);
 }
 
 void findings_tell_unchecked(const struct invocation *invocation)
 {
-    const char *const severity = fail_on(invocation);
     const char *lines = info_text(invocation, LILYQ_INFO_LINT_UNCHECKED);
 
     while (lines && *lines) {
         report_note(invocation, "%s",
                     lq_next_part(&lines, "\n", invocation->arena));
     }
-    if (!severity || lq_str_equal(severity, "error")) {
+    if (findings_severity(invocation) == LILYQ_SEVERITY_ERROR) {
         return;
     }
     for (size_t i = 0; i < lilyq_problem_count(invocation->run); ++i) {
@@ -118,6 +127,7 @@ void findings_tell_unchecked(const struct invocation *invocation)
             lilyq_problem_at(invocation->run, i);
 
         if (problem->warning && !lq_has_prefix(problem->text, "LQ") &&
+            !strstr(problem->text, LQ_SUM_NOT_KNOWN) &&
             !findings_replace(invocation, problem)) {
             report_note(invocation,
                         "'--fail-on' counts only the warnings with a code");
@@ -126,27 +136,18 @@ void findings_tell_unchecked(const struct invocation *invocation)
     }
 }
 
-/* As findings_show(). `is_shown`: a finding was printed. */
-static enum exit_code show(struct invocation *invocation,
-                           const struct lilyq_lint_options *options,
-                           enum lilyq_severity fails_from,
-                           struct lilyq_findings *out, bool *is_shown)
+/* Prints the findings of the last lint on stderr. `is_shown`: there were any.
+ */
+static enum exit_code show(const struct invocation *invocation,
+                           enum lilyq_lint_format format,
+                           enum lilyq_severity severity, bool *is_shown)
 {
     const struct lilyq_lint_style style = {
-        fails_from, invocation->reporter.colour, invocation->reporter.columns};
+        severity, invocation->reporter.colour, invocation->reporter.columns};
     struct lq_buffer text = {.arena = invocation->arena};
     const struct lilyq_sink sink = {lq_buffer_write, &text};
-    const enum exit_code code = input_outcome(
-        invocation, lilyq_lint(invocation->run, options, NULL, out));
 
-    if (code != EXIT_DONE ||
-        (invocation->reporter.quiet && !findings_fail(out, fails_from))) {
-        return code;
-    }
-    if (lilyq_render_lint(invocation->run,
-                          fail_on(invocation) ? LILYQ_LINT_FAILING
-                                              : LILYQ_LINT_BRIEF,
-                          &style, &sink) != LILYQ_OK) {
+    if (lilyq_render_lint(invocation->run, format, &style, &sink) != LILYQ_OK) {
         return command_out_of_memory(invocation);
     }
     (void)fputs(lq_buffer_text(&text), stderr);
@@ -156,14 +157,19 @@ static enum exit_code show(struct invocation *invocation,
 
 enum exit_code findings_show(struct invocation *invocation,
                              const struct lilyq_lint_options *options,
-                             enum lilyq_severity fails_from,
                              struct lilyq_findings *out)
 {
+    const enum lilyq_severity severity = findings_severity(invocation);
     bool is_shown = false;
-    const enum exit_code code =
-        show(invocation, options, fails_from, out, &is_shown);
+    enum exit_code code = input_outcome(
+        invocation, lilyq_lint(invocation->run, options, NULL, out));
 
-    if (is_shown && !findings_fail(out, fails_from)) {
+    if (code != EXIT_DONE ||
+        (invocation->reporter.quiet && !findings_fail(invocation, out))) {
+        return code;
+    }
+    code = show(invocation, LILYQ_LINT_FAILING, severity, &is_shown);
+    if (is_shown && !reach(out, severity)) {
         report_warning(invocation,
                        "some brokers refuse this plan; if yours do not, use "
                        "'--broker-version' or '--ignore CODE'");
@@ -174,26 +180,26 @@ enum exit_code findings_show(struct invocation *invocation,
 enum exit_code findings_show_errors(struct invocation *invocation,
                                     const struct lilyq_policy_options *policies)
 {
-    const bool deploys = invocation->command->traits.deploys;
     const struct lilyq_lint_options options = {.policies = policies};
     struct lilyq_findings found = {0};
     bool is_shown = false;
 
-    if (invocation->reporter.quiet ||
-        (!deploys && !input_has_entries(invocation))) {
+    if (invocation->reporter.quiet) {
         return EXIT_DONE;
     }
-    enum exit_code code = option_set(
-        invocation,
-        deploys ? LILYQ_OPTION_LINT_ERRORS : LILYQ_OPTION_LINT_ENTRY_ERRORS, 1);
+    enum exit_code code = option_set(invocation, LILYQ_OPTION_LINT_ERRORS, 1);
+    if (code == EXIT_DONE) {
+        code = input_outcome(
+            invocation, lilyq_lint(invocation->run, &options, NULL, &found));
+    }
     if (code == EXIT_DONE) {
         code =
-            show(invocation, &options, LILYQ_SEVERITY_ERROR, &found, &is_shown);
+            show(invocation, LILYQ_LINT_BRIEF, LILYQ_SEVERITY_ERROR, &is_shown);
     }
     if (code == EXIT_DONE && found.errors > 0) {
         report_warning(invocation,
                        "lint's errors do not stop this run; in CI, use 'lilyq "
-                       "plan --fail-on warning'");
+                       "plan'");
     }
     return code;
 }

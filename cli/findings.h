@@ -5,19 +5,21 @@
 #include "command.h"
 #include "lilyq.h"
 
-/* The choices of '--fail-on SEVERITY', the most severe first, up to a NULL. */
-extern const char *const findings_severities[];
+/* --fail-on SEVERITY, of plan and lint */
+extern const struct option_row option_fail_on_severity;
 
 /* --ignore CODE[:QUEUE] */
 extern const struct option_row option_ignore;
 
-/* The severity that an option with these choices names; error by default. */
-enum lilyq_severity findings_severity(const struct invocation *invocation,
-                                      const struct option_row *option);
+/*
+ * The severity from which findings fail the run. With '--fail-on never', they
+ * are shown as if that were the default.
+ */
+enum lilyq_severity findings_severity(const struct invocation *invocation);
 
-/* Whether a finding is at least so severe. */
-bool findings_fail(const struct lilyq_findings *found,
-                   enum lilyq_severity fails_from);
+/* Whether these findings fail the run. */
+bool findings_fail(const struct invocation *invocation,
+                   const struct lilyq_findings *found);
 
 /* "1 error, 0 warnings, 2 notes; 1 ignored" */
 const char *findings_counted(struct lq_arena *arena,
@@ -31,22 +33,21 @@ bool findings_replace(const struct invocation *invocation,
                       const struct lilyq_problem *problem);
 
 /*
- * Shows on stderr the errors that lint finds without a broker: in all files for
- * a command that deploys them with `policies`, which may be NULL, and otherwise
- * in the entries. They fail no command, so a quiet run shows none.
+ * Shows on stderr the errors that lint finds without a broker, for a command
+ * that deploys the files with `policies`, which may be NULL. They fail no
+ * command, so a quiet run shows none.
  */
 enum exit_code
 findings_show_errors(struct invocation *invocation,
                      const struct lilyq_policy_options *policies);
 
 /*
- * Lints the plan without a broker, and shows on stderr the findings that are at
- * least as severe as `fails_from`, and what a broker may refuse. Reports why it
- * cannot.
+ * Lints the plan without a broker, and shows on stderr the findings that reach
+ * findings_severity(), and what a broker may refuse. A quiet run shows them
+ * only if they fail it. Reports why it cannot lint.
  */
 enum exit_code findings_show(struct invocation *invocation,
                              const struct lilyq_lint_options *options,
-                             enum lilyq_severity fails_from,
                              struct lilyq_findings *out);
 
 /* After a lint, says what its result does not cover. */

@@ -3,6 +3,8 @@
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/base/version.h"
+#include "core/base/yes.h"
+#include "definitions.h"
 #include "failure.h"
 #include "input.h"
 #include "secret.h"
@@ -12,7 +14,8 @@
 
 const struct option_row option_policies = {
     .name = "policies",
-    .help = "include the policies that 'lilyq policies' prints"};
+    .help = "include the entries' policies despite [broker] policies = no, "
+            "and let those of definitions files change"};
 const struct option_row option_expect_dropped = {
     .name = "expect",
     .metavar = "COUNT",
@@ -26,7 +29,8 @@ const struct option_row option_read_messages = {
             "messages as redelivered, which consumers may take for a failure"};
 const struct option_row option_no_policies = {
     .name = "no-policies",
-    .help = "include no policies, even if [broker] policies asks for them"};
+    .help =
+        "include no policies, neither for entries nor of definitions files"};
 static const struct option_row name_option = {
     .name = "policy-name",
     .metavar = "NAME",
@@ -64,33 +68,6 @@ const struct option_row *const broker_version_options[] = {
 const struct option_row *const policy_dlq_options[] = {
     &option_dlq_delivery_limit, &option_dlq_retention, NULL};
 
-/*
- * Checks that no option refines policies when there are none. Lint also uses
- * the version without policies.
- */
-static bool is_unrefined(const struct invocation *invocation)
-{
-    static const char why[] = "needs '--policies'";
-
-    return (invocation->command->traits.lints ||
-            (invocation->command->traits.checks_files &&
-             option_named(invocation, "fail-on")) ||
-            options_absent(invocation, broker_version_options, why)) &&
-           options_absent(invocation, policy_name_options, why) &&
-           options_absent(invocation, policy_dlq_options, why);
-}
-
-/* The same for commands whose options alone decide whether there are any. */
-static bool is_asked_for(const struct invocation *invocation)
-{
-    if (option_applies(invocation->command, &option_no_policies)) {
-        return options_agree(invocation, &option_policies, &option_no_policies);
-    }
-    return option_text(invocation, &option_policies) ||
-           !option_applies(invocation->command, &option_policies) ||
-           is_unrefined(invocation);
-}
-
 enum exit_code policy_options_read(const struct invocation *invocation,
                                    struct lilyq_policy_options *out)
 {
@@ -102,7 +79,7 @@ enum exit_code policy_options_read(const struct invocation *invocation,
         .dlq_delivery_limit =
             option_number(invocation, &option_dlq_delivery_limit),
     };
-    if (!is_asked_for(invocation) ||
+    if (!options_agree(invocation, &option_policies, &option_no_policies) ||
         !option_version_text(invocation, &option_broker_version,
                              &out->broker_version) ||
         !option_duration(invocation, &option_dlq_retention, RETENTION_MAX_DAYS,
@@ -167,11 +144,11 @@ static enum exit_code take_key(struct invocation *invocation,
     struct lilyq_setting setting;
     const char *text = NULL;
     const char *wanted = NULL;
-    bool in_file = false;
+    bool in_file = input_has_entries(invocation);
     enum exit_code code = EXIT_DONE;
 
     if (option_text(invocation, key->option)) {
-        /* if the file asks for policies, a plain apply sets them its way */
+        /* unless the file has no policies, a plain apply sets them its way */
         if (invocation->command->traits.only_adds &&
             input_answer(invocation, "policies", &in_file) == EXIT_DONE &&
             in_file) {
@@ -213,94 +190,104 @@ enum exit_code policy_options_complete(struct invocation *invocation,
     return worst;
 }
 
-static enum exit_code find_wanted(struct invocation *invocation, bool *out)
+/* Whether the entries have any policies to set, with these options. */
+static bool has_any(const struct invocation *invocation,
+                    const struct lilyq_policy_options *options)
 {
-    return input_switch(invocation, &option_policies, &option_no_policies,
-                        "policies", out);
+    struct lilyq_planned planned;
+
+    lilyq_count_planned(invocation->run, &planned);
+    /* a retention makes a policy for classic DLQs */
+    return planned.has_quorum_dlq ||
+           (options->dlq_retention_seconds > 0 &&
+            planned.external < planned.logical_queues);
 }
 
-bool policy_is_wanted(struct invocation *invocation)
+/* Whether the run can tell which policies the entries have had before. */
+static bool finds_former(const struct invocation *invocation)
 {
-    bool wanted = false;
+    return invocation->command->traits.finds_leftovers &&
+           !definitions_only(invocation) &&
+           (info_text(invocation, LILYQ_INFO_OWNER) ||
+            option_named(invocation, "against"));
+}
 
-    return find_wanted(invocation, &wanted) == EXIT_DONE && wanted;
+/* Refuses the options that refine policies, in a run that has none. */
+static enum exit_code refuse_refinements(const struct invocation *invocation)
+{
+    static const char why[] = "needs '--policies'";
+
+    return options_absent(invocation, policy_name_options, why) &&
+                   options_absent(invocation, policy_dlq_options, why)
+               ? EXIT_DONE
+               : EXIT_INVALID;
 }
 
 enum exit_code policy_options_settle(struct invocation *invocation,
                                      struct lilyq_policy_options *read,
                                      const struct lilyq_policy_options **out)
 {
-    bool wanted = false;
-    const enum exit_code code = find_wanted(invocation, &wanted);
+    struct lilyq_setting key = {.text = NULL};
+    const bool has_option = option_text(invocation, &option_policies) != NULL;
+    enum exit_code code = EXIT_DONE;
 
     *out = NULL;
+    if (option_text(invocation, &option_no_policies)) {
+        return refuse_refinements(invocation);
+    }
+    if (!has_option) {
+        code = input_setting(invocation, "policies", &key);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
-    if (!wanted) {
-        return is_unrefined(invocation) ? EXIT_DONE : EXIT_INVALID;
+    const bool is_asked = has_option || lq_is_yes(key.text);
+
+    /* saved steps have the option if their dry run had the default policies */
+    if (!is_asked && (key.text || option_named(invocation, "steps"))) {
+        return refuse_refinements(invocation);
     }
-    *out = read;
-    return policy_options_complete(invocation, read);
+    code = policy_options_complete(invocation, read);
+    if (is_asked || has_any(invocation, read) || finds_former(invocation)) {
+        *out = read;
+    }
+    invocation->has_policies = *out != NULL;
+    return code == EXIT_DONE
+               ? option_set(invocation, LILYQ_OPTION_KEEP_DEFINED_POLICIES,
+                            !is_asked)
+               : code;
 }
 
-/* Whether an option or its key is given. */
-static bool is_given(const struct invocation *invocation,
-                     const struct option_row *option, const char *key)
+bool policy_is_wanted(struct invocation *invocation)
 {
-    struct lilyq_setting setting;
-
-    return option_text(invocation, option) ||
-           (lilyq_broker_setting(invocation->run, key, &setting) == LILYQ_OK &&
-            setting.text);
+    return invocation->has_policies;
 }
 
-bool policy_options_skip_limit(const struct invocation *invocation,
-                               const char *broker_version)
-{
-    return is_given(invocation, &option_dlq_delivery_limit,
-                    "dlq_delivery_limit") &&
-           !lq_broker_may(lq_version_of(broker_version),
-                          LQ_DOES_NEGATIVE_LIMIT_IS_NONE);
-}
-
-void policy_options_tell(const struct invocation *invocation,
+bool policy_options_tell(const struct invocation *invocation,
+                         const struct lilyq_policy_options *options,
                          const char *broker_version)
 {
     const struct lq_version broker = lq_version_of(broker_version);
     struct lilyq_planned planned;
 
     lilyq_count_planned(invocation->run, &planned);
-    if (!planned.has_quorum_dlq) {
-        /* a retention makes a policy for classic DLQs */
-        if (planned.external == planned.logical_queues ||
-            !is_given(invocation, &option_dlq_retention, "dlq_retention")) {
-            report_warning(invocation,
-                           "no queue is both quorum and framework_managed, so "
-                           "there are no policies%s",
-                           planned.external > 0
-                               ? "; external entries count only with "
-                                 "'manage_external = yes'"
-                               : "");
-        }
-        return;
+    if (!has_any(invocation, options)) {
+        report_warning(invocation,
+                       "no queue is both quorum and framework_managed, so "
+                       "there are no policies%s",
+                       planned.external > 0
+                           ? "; external entries count only with "
+                             "'manage_external = yes'"
+                           : "");
+        return false;
     }
-    if (!broker.known) {
-        report_warning(
-            invocation,
-            "no delivery-limit for quorum DLQs: RabbitMQ 4.0 and "
-            "later drop a message that was delivered more than 20 times "
-            "without being acknowledged; '--broker-version' names the version");
-    } else if (policy_options_skip_limit(invocation, broker_version)) {
+    if (planned.has_quorum_dlq && options->dlq_delivery_limit > 0 &&
+        !lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
         report_warning(
             invocation,
             "no delivery-limit for quorum DLQs: RabbitMQ %u.%u has none by "
             "default, and would drop messages that were delivered that often",
             broker.major, broker.minor);
     }
-    report_note(invocation,
-                "a message whose dead-letter target is full is offered again "
-                "within two rounds of about three minutes each; the broker's "
-                "setting rabbit.dead_letter_worker_publisher_confirm_timeout "
-                "shortens them");
+    return true;
 }

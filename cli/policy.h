@@ -20,15 +20,12 @@ extern const struct option_row *const policy_dlq_options[];
 extern const struct option_row option_broker_version;
 extern const struct option_row *const broker_version_options[];
 
-/*
- * Reads the options about policies. EXIT_INVALID after reporting what is wrong:
- * they need --policies in commands that have it, unless [broker] may ask for
- * policies too.
+/* Reads the options about policies. EXIT_INVALID after reporting a wrong one.
  */
 enum exit_code policy_options_read(const struct invocation *invocation,
                                    struct lilyq_policy_options *out);
 
-/* Whether an option or [broker] of the loaded files asks for policies. */
+/* Whether policy_options_settle() has given the run policies. */
 bool policy_is_wanted(struct invocation *invocation);
 
 /* Takes from [broker] what no option has set. Reports what is wrong. */
@@ -36,26 +33,21 @@ enum exit_code policy_options_complete(struct invocation *invocation,
                                        struct lilyq_policy_options *options);
 
 /*
- * Completes `read` and sets `*out` to it if an option or [broker] of the loaded
- * files asks for policies, else to NULL. EXIT_INVALID after reporting an option
- * that needs policies.
+ * Decides whether a planned run has lilyq's policies, and sets `*out` to `read`
+ * or to NULL. By default it has them if its entries need any, or may have left
+ * some behind. Completes `read` unless policies are turned off; then an option
+ * that refines them is reported, with EXIT_INVALID.
  */
 enum exit_code policy_options_settle(struct invocation *invocation,
                                      struct lilyq_policy_options *read,
                                      const struct lilyq_policy_options **out);
 
 /*
- * Whether a delivery limit for DLQs is asked for, and is not set on a broker of
- * that version. `broker_version` may be NULL: not known.
+ * Warns if the policies of the planned queues are not what was asked for.
+ * `broker_version` may be NULL: not known. Returns whether there are any.
  */
-bool policy_options_skip_limit(const struct invocation *invocation,
-                               const char *broker_version);
-
-/*
- * Notes what people should know about the policies of the planned queues.
- * `broker_version` may be NULL: not known.
- */
-void policy_options_tell(const struct invocation *invocation,
+bool policy_options_tell(const struct invocation *invocation,
+                         const struct lilyq_policy_options *options,
                          const char *broker_version);
 
 #endif

@@ -83,6 +83,9 @@ enum exit_code saved_options_pass(struct invocation *invocation)
     if (owner) {
         options = lq_json_with(options, "owner", lq_json_string(owner));
     }
+    if (invocation->has_policies) {
+        options = lq_json_with(options, "policies", json_true());
+    }
     for (const char *const *name = names; *name; ++name) {
         const char *const text = option_named(invocation, *name);
 

@@ -561,15 +561,15 @@ enum exit_code steps_run(struct invocation *invocation,
     }
     code = input_plan(invocation);
     if (code == EXIT_DONE) {
-        code = saved_options_pass(invocation);
-    }
-    if (code == EXIT_DONE) {
         code = option_set(invocation, LILYQ_OPTION_TRY_IDLE,
                           option_number(invocation, &fail_on_option) ==
                               FAIL_ON_INVALID);
     }
     if (code == EXIT_DONE) {
         code = stepping.prepare(invocation, &stepping);
+    }
+    if (code == EXIT_DONE) {
+        code = saved_options_pass(invocation);
     }
     return code == EXIT_DONE ? act(invocation, &stepping, wanted) : code;
 }

@@ -259,12 +259,14 @@ enum lilyq_option {
      * blank; lilyq_render_diff() then spells out the sync or apply that it
      * advises, and appends the text as it is */
     LILYQ_OPTION_COMMAND_INPUT,
-    /* 0 or 1: lilyq_lint() looks only for errors, in all files; it then also
-     * takes definitions after lilyq_choose() */
+    /* 0 or 1: lilyq_lint() looks only for errors, in all files */
     LILYQ_OPTION_LINT_ERRORS,
     /* 0 or 1, for lilyq_plan(): definitions files give the entries only their
      * owner and virtual host. Such a plan is not for deploying or comparing */
     LILYQ_OPTION_ENTRIES_ONLY,
+    /* 0 or 1, for lilyq_apply() and lilyq_set_migrate_policies(): a policy of a
+     * definitions file that differs is a conflict, despite policy options */
+    LILYQ_OPTION_KEEP_DEFINED_POLICIES,
 };
 
 /*
@@ -422,6 +424,8 @@ enum lilyq_info {
      * created for entries and other queues that existed, printable.
      */
     LILYQ_INFO_ADDED_OBJECTS,
+    /* Number: the planned bindings that the last diff could not compare. */
+    LILYQ_INFO_UNSEEN_BINDING_COUNT,
 };
 
 /* A command of the program that ends drift. The run owns it. */

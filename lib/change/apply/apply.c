@@ -17,6 +17,7 @@
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/policy/options.h"
+#include "core/policy/unprotected.h"
 
 /* One virtual host, from its check to its writes. */
 struct vhost_apply {
@@ -111,6 +112,24 @@ static enum lq_status need_comparable(struct lq_diags *diags,
                               : "a stream");
 }
 
+/* Refuses a plan with policies; `has_own`: lilyq's own are among them. */
+static enum lq_status refuse_without_api(const struct lq_topology *plan,
+                                         bool has_own, struct lq_diags *diags)
+{
+    return lq_error(
+        diags, has_own ? NULL : plan->policies->place,
+        "setting policies needs the management API: give its URL with "
+        "'--management-url', or as 'management_url' in %s%s",
+        plan->logical_count > 0
+            ? lq_broker_section(plan->logicals->entry, diags->arena)
+            : "[broker]",
+        has_own && lq_has_quorum_dlq(lq_v2_part(plan))
+            ? ". Quorum queues lose messages without policies; if you have no "
+              "API, use classic queues without bounds: set queue_type to "
+              "classic, and each retention key to " LQ_GREATEST_BOUND_TEXT
+            : "");
+}
+
 /* Reads the options, and refuses what cannot be done with them. */
 static enum lq_status check_request(struct lq_apply_run *run, bool with_api)
 {
@@ -124,6 +143,7 @@ static enum lq_status check_request(struct lq_apply_run *run, bool with_api)
 
     if (status == LQ_OK && own) {
         status = lq_policy_wants_read_v2(own, diags, &run->own_policies);
+        run->own_policies.keeps_defined = request->keeps_defined_policies;
         run->own_policies.keeps_listed = !request->survey;
     }
     if (status != LQ_OK || with_api) {
@@ -133,24 +153,10 @@ static enum lq_status check_request(struct lq_apply_run *run, bool with_api)
         return blind ? lq_error(diags, NULL, "'--whole-file' needs a preflight")
                      : LQ_OK;
     }
-    if (own) {
+    if (own || plan->policy_count > 0) {
         return blind
                    ? lq_error(diags, NULL, "setting policies needs a preflight")
-                   : lq_error(
-                         diags, NULL,
-                         "setting policies needs the management API: give its "
-                         "URL with '--management-url', or as 'management_url' "
-                         "in %s",
-                         plan->logical_count > 0
-                             ? lq_broker_section(plan->logicals->entry,
-                                                 diags->arena)
-                             : "[broker]");
-    }
-    if (plan->policy_count > 0) {
-        return lq_error(
-            diags, plan->policies->place,
-            "policies need a preflight through the management API: give its "
-            "URL with '--management-url', or skip them with '--no-policies'");
+                   : refuse_without_api(plan, own, diags);
     }
     for (size_t i = 0; !blind && status == LQ_OK && i < plan->exchange_count;
          ++i) {
@@ -389,10 +395,11 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
     struct lq_records_job *const records =
         run->survey->records.wanted ? &run->survey->records : NULL;
     const bool has_policies = options->policies || plan->policy_count > 0;
-    const struct lq_live_wants wants = {.policies = has_policies || records,
-                                        .limits =
-                                            plan->policy_count > 0 || records,
-                                        .limits_for = plan};
+    const struct lq_live_wants wants = {
+        .policies =
+            has_policies || records || lq_has_quorum_dlq(lq_v2_part(plan)),
+        .limits = plan->policy_count > 0 || records,
+        .limits_for = plan};
     const bool exists = lq_survey_has_vhost(run->survey);
     enum lq_status status = LQ_OK;
 
@@ -416,6 +423,9 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
     status = client->management
                  ? lq_survey_read(run->survey, plan, &wants, &job->live)
                  : lq_lazy_connect(&client->amqp);
+    if (status == LQ_OK && !options->policies) {
+        lq_warn_unprotected(plan, job->options.live, run->diags);
+    }
     if (status == LQ_OK && run->owner.survey) {
         lq_map_keep(&run->survey->readings, client->vhost, &job->live);
         job->reported = with_listed_policies(client, plan, &job->live);

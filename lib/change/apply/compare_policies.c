@@ -126,12 +126,6 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
     struct lq_policy *list = NULL;
     enum lq_status status = LQ_OK;
 
-    if (!lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
-        lq_error(job->diags, NULL,
-                 "the management API does not show policies to this user, who "
-                 "needs the tag policymaker");
-        return LQ_REFUSED;
-    }
     job->version = lq_version_of(live->version).known ? live->version : NULL;
     if (wants && lq_has_v2_part(plan)) {
         struct lq_policy_wants learnt = *wants;
@@ -144,6 +138,13 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         if (status == LQ_OK) {
             lq_end_former_policies(learnt.files, &future, job->is_sync, &own);
         }
+    }
+    if (status == LQ_OK && first + own.count > 0 &&
+        !lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
+        lq_error(job->diags, NULL,
+                 "the management API does not show policies to this user, who "
+                 "needs the tag policymaker");
+        return LQ_REFUSED;
     }
     list = lq_alloc_array(arena, first + own.count, sizeof(*list));
     job->steps = lq_alloc_array(arena, first + own.count, sizeof(*job->steps));
@@ -181,7 +182,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                              &ended, i - plan->policy_count)
                        : plan->policies[i];
         judge(job, i, lq_map_get(&index, list[i].name), live, &refused,
-              ends || wants || job->is_sync);
+              ends || (wants && !wants->keeps_defined) || job->is_sync);
         check_name(job, i);
     }
     return lq_arena_status(arena, LQ_OK);

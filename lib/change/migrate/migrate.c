@@ -9,6 +9,7 @@
 #include "change/migrate/preflight.h"
 #include "change/steps/replicas.h"
 #include "core/base/text.h"
+#include "core/policy/unprotected.h"
 
 /* Reads what decides whether the new queues can be declared. */
 static enum lq_status read_limits(struct lq_migrate_job *job)
@@ -67,6 +68,10 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
     struct lq_array written = {.item_size = sizeof(struct lq_policy)};
 
     job->future = *live;
+    /* in a sync, the checks of apply give this warning */
+    if (!job->request->policies && !job->request->syncs) {
+        lq_warn_unprotected(plan, live, job->session->diags);
+    }
     if (!job->request->policies && plan->policy_count == 0) {
         return LQ_OK;
     }

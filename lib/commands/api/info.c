@@ -22,6 +22,16 @@ static struct info_value text(const char *value)
     return (struct info_value){INFO_TEXT, -1, value};
 }
 
+static size_t unseen_binding_count(const struct lq_diff *diff)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < diff->findings.count; ++i) {
+        count += lq_diff_at(diff, i)->code == LQ_BINDING_NOT_SEEN;
+    }
+    return count;
+}
+
 static size_t warning_count(const struct lilyq *run)
 {
     size_t count = 0;
@@ -129,6 +139,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
         return text(run->report.new_queues);
     case LILYQ_INFO_ADDED_OBJECTS:
         return text(run->report.added_objects);
+    case LILYQ_INFO_UNSEEN_BINDING_COUNT:
+        return number(run->compared, unseen_binding_count(&run->drift.diff));
     case LILYQ_INFO_NEIGHBOUR_COUNT:
         return number(run->compared, run->drift.neighbours.findings.count);
     case LILYQ_INFO_COMMANDS:

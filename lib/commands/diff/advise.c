@@ -209,10 +209,8 @@ static void add_command(const struct adviser *it, const char *name,
     unsigned flags = it->work.flags;
     struct lq_array arguments = {0};
 
-    /* sync changes the policies of definitions without being told */
     if (!agreement) {
         flags &= ~(unsigned)FLAG_OWNS_VHOST;
-        flags |= it->work.menders & LILYQ_MENDS_POLICIES ? FLAG_POLICIES : 0U;
     }
     for (size_t i = 0; i < LQ_COUNT_OF(flag_options); ++i) {
         if (flags & 1U << i) {
@@ -842,9 +840,12 @@ void lq_advise_apply(struct lq_advice *advice, bool updates_policies)
     if (it.left_out.count > 0 && !narrow(&it)) {
         return;
     }
+    /* a policy of a definitions file is changed only with this option */
+    if (it.work.menders & LILYQ_MENDS_POLICIES) {
+        it.work.flags |= FLAG_POLICIES;
+    }
     const bool needs_option =
-        it.only ||
-        ((it.work.menders & LILYQ_MENDS_POLICIES) && !updates_policies);
+        it.only || ((it.work.flags & FLAG_POLICIES) && !updates_policies);
     /* any other command would be the one that was just refused */
     if ((it.work.menders & LILYQ_MENDS_MIGRATE) ||
         (needs_option && !advice->is_whole_file)) {

@@ -20,6 +20,7 @@
 #include "core/base/text.h"
 #include "core/model/removal.h"
 #include "core/policy/options.h"
+#include "core/policy/unprotected.h"
 #include "core/state/planned.h"
 #include "core/state/reverts.h"
 #include "core/state/shovel.h"
@@ -469,6 +470,10 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
     lq_warn_unplanned_temporaries(job->vhost->plan, &job->live, job->diags);
     if (status == LQ_OK && job->live.arena) {
         lq_warn_external_drift(job->vhost->plan, &job->live, job->diags);
+    }
+    if (status == LQ_OK && !request->source->policies && !request->survey) {
+        lq_warn_unprotected(job->vhost->plan,
+                            job->live.arena ? &job->live : NULL, job->diags);
     }
     if (status == LQ_OK && !request->wanted->records) {
         status = check_compared(job);

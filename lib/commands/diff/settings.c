@@ -18,6 +18,12 @@
 #define SAYS_YES(config, key)                                                  \
     lq_is_yes(lq_keys[LQ_BROKER_KEY_##key].choices[SETTING(config, key)])
 
+static bool allows_policies(const struct lq_config *config)
+{
+    return lq_allows_policies(
+        lq_config_section(config, LQ_BROKER_KEY_policies));
+}
+
 static bool is_reference(const char *value)
 {
     return value && strstr(value, "${");
@@ -161,19 +167,13 @@ enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
     if (earlier->config) {
         is_known =
             take_earlier_options(earlier->config, wanted->config, &old_options);
-        if (has_policies == SAYS_YES(wanted->config, policies) &&
+        if (has_policies == allows_policies(wanted->config) &&
             !wanted->definitions.skip_policies) {
-            had_policies = SAYS_YES(earlier->config, policies);
+            had_policies = allows_policies(earlier->config);
         }
     }
     if (earlier->config && vhost->all == wanted->first.all) {
         compare_deployments(earlier, drift);
-    }
-    if (has_policies && !is_known && vhost->entries->logical_count > 0) {
-        add_unverified(drift,
-                       "the earlier file does not show all settings of its "
-                       "policies, such as 'dlq_retention'",
-                       arena);
     }
     /* if neither version has policies, only find out whether they would differ
      */
@@ -183,10 +183,17 @@ enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
     const struct lq_own_policies none = {.count = 0};
     const struct lq_own_policies *old = NULL;
     const struct lq_own_policies *own = NULL;
-    enum lq_status status = lq_worse(
-        lq_diff_order(lq_whole(vhost->plan), arena, &drift->diff),
-        lq_own_policies_at(vhost->entries, NULL, &options, diags, &own));
+    enum lq_status status =
+        lq_own_policies_at(vhost->entries, NULL, &options, diags, &own);
 
+    if (status == LQ_OK && has_policies && !is_known && own->count > 0) {
+        add_unverified(drift,
+                       "the earlier file does not show all settings of its "
+                       "policies, such as 'dlq_retention'",
+                       arena);
+    }
+    status = lq_worse(
+        status, lq_diff_order(lq_whole(vhost->plan), arena, &drift->diff));
     if (status == LQ_OK) {
         status = lq_own_policies_at(lq_v2_part(before), NULL,
                                     had_policies ? &old_options : &options,

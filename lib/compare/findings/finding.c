@@ -295,13 +295,13 @@ static const struct finding_row rows[] = {
          "lilyq does not know what this key of the policy does: make sure that "
          "it is meant for what the plan has"},
     [LQ_OWN_POLICY_MISSING] = {"own-policy-missing", TO_CREATE,
-                               "set with apply and '--policies'"},
+                               "set with apply"},
     [LQ_OWN_POLICY_DIFFERENT] = {"own-policy-different", TO_UPDATE,
-                                 "update with apply and '--policies'"},
+                                 "update with apply"},
     [LQ_OWN_POLICY_SHARED] =
         {"own-policy-shared", CONFLICT,
          "the policy may belong to another topology, so apply does not change "
-         "it: use '--policy-name', or delete the queue first"},
+         "it: set 'policy_name' in [broker], or delete the queue first"},
     [LQ_OWN_POLICY_ORPHANED] =
         {"own-policy-orphaned", EXTRA,
          "the policy stays in force: pass the options that it was set with, or "
@@ -316,11 +316,10 @@ static const struct finding_row rows[] = {
          "by one and lower it again, so that the queue applies it"},
     [LQ_OWN_POLICY_NOT_SEEN] = {"own-policy-unverified", UNVERIFIED, NULL},
     [LQ_OWN_POLICY_CREATED] = {"own-policy-created", TO_CREATE,
-                               "set with apply and '--policies'"},
-    [LQ_OWN_POLICY_CHANGED] =
-        {"own-policy-changed", TO_UPDATE,
-         "update with apply and '--policies', which keeps former retry "
-         "buckets in the policy until sync deletes them"},
+                               "set with apply"},
+    [LQ_OWN_POLICY_CHANGED] = {"own-policy-changed", TO_UPDATE,
+                               "update with apply, which keeps former retry "
+                               "buckets in the policy until sync deletes them"},
     [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed", TO_REPLACE,
                                       REPLACE_EXCHANGE},
     [LQ_EXCHANGE_ARGUMENT_CHANGED] = {"exchange-argument-changed", TO_REPLACE,

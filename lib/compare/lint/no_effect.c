@@ -35,19 +35,16 @@ static struct policy_use find_use(const struct lq_key_check *check,
     for (size_t i = 0; i < LQ_COUNT_OF(lists); ++i) {
         for (const struct lq_broker_settings *at = lists[i]; at;
              at = at->next) {
-            const char *const answer =
-                lq_keys[LQ_BROKER_KEY_policies].choices[at->policies];
-
             if ((config->other_brokers &&
                  at->place.file != section->place.file) ||
                 (config->environment && !counts(config, at))) {
                 continue;
             }
             use.has_retention |= at->dlq_retention != NULL;
-            if (at->lines[LQ_BROKER_KEY_policies] &&
+            if ((at->lines[LQ_BROKER_KEY_policies] || !at->environment) &&
                 (at == section || !is_final)) {
                 use.is_intended |=
-                    lq_is_yes(answer) ||
+                    lq_allows_policies(at) ||
                     (at != section && at->environment && config->environment);
             }
         }
@@ -91,7 +88,7 @@ static const char *find_lack(const struct lq_key_check *check,
                    : "an entry that is framework_managed";
     }
     if (!use.is_intended) {
-        return "'policies = yes' or '--policies'";
+        return "policies, which 'policies = no' turns off";
     }
     if (key == LQ_BROKER_KEY_dlq_delivery_limit && !has_quorum) {
         return "a quorum entry that is framework_managed";

@@ -145,8 +145,8 @@ static void tell(struct lq_judge *judge, const struct lq_meeting *met)
             judge, met->own,
             lq_format(
                 arena,
-                "also in force for %s, which the plan does not have; use "
-                "'--policy-name' if the queue belongs to another "
+                "also in force for %s, which the plan does not have; set "
+                "'policy_name' in [broker] if the queue belongs to another "
                 "topology, else first delete the queue by a sync with "
                 "'--no-policies --against FILE' and no other policy option; "
                 "to rename its entry instead, first apply the former file "

@@ -20,6 +20,14 @@ lq_config_section(const struct lq_config *config, enum lq_broker_key key)
     return &config->broker;
 }
 
+bool lq_allows_policies(const struct lq_broker_settings *section)
+{
+    const enum lq_broker_key key = LQ_BROKER_KEY_policies;
+
+    return !section->lines[key] ||
+           lq_is_yes(lq_keys[key].choices[section->policies]);
+}
+
 static bool manages_external(const struct lq_broker_settings *section)
 {
     return lq_is_yes(lq_keys[LQ_BROKER_KEY_manage_external]
@@ -88,15 +96,13 @@ void lq_set_deployment(const struct lq_config *config,
 {
     const struct lq_broker_settings *const external =
         lq_config_section(config, LQ_BROKER_KEY_manage_external);
-    const struct lq_broker_settings *const policies =
-        lq_config_section(config, LQ_BROKER_KEY_policies);
     const struct lq_entry_deployment deployment = {
         .settings_file = lq_config_settings_file(config, arena),
         .manages_external =
             manages_external(external) && !lq_owners_differ_on_external(config),
         .is_undecided = external->lines[LQ_BROKER_KEY_manage_external] == 0,
-        .has_policies = lq_is_yes(
-            lq_keys[LQ_BROKER_KEY_policies].choices[policies->policies])};
+        .has_policies = lq_allows_policies(
+            lq_config_section(config, LQ_BROKER_KEY_policies))};
 
     for (size_t i = 0; i < entries->count; ++i) {
         struct lq_entry *const entry = lq_array_at(entries, i);

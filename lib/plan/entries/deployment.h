@@ -8,6 +8,9 @@
 const struct lq_broker_settings *
 lq_config_section(const struct lq_config *config, enum lq_broker_key key);
 
+/* False only if the section itself says 'policies = no'. */
+bool lq_allows_policies(const struct lq_broker_settings *section);
+
 /* Whether the files of several owners disagree on 'manage_external'. */
 bool lq_owners_differ_on_external(const struct lq_config *config);
 
