@@ -44,7 +44,7 @@ static const struct option_row fail_on_option = {
     .kind = OPTION_CHOICES,
     .metavar = "KINDS",
     .choices = findings,
-    .preset = "all but unverified",
+    .preset = "all; unverified only for bindings",
     .help = "kinds of findings that make it exit with 3, separated by commas"};
 
 static const struct option_row owns_vhost_option = {
@@ -96,6 +96,17 @@ static bool fails(const struct lilyq_drift *drift, unsigned fail_on)
         }
     }
     return false;
+}
+
+/*
+ * How many bindings fail the run because it could not compare them. A lost
+ * binding loses messages, so only '--fail-on' accepts this gap.
+ */
+static size_t unseen_bindings(const struct invocation *invocation)
+{
+    return option_text(invocation, &fail_on_option)
+               ? 0
+               : info_count(invocation, LILYQ_INFO_UNSEEN_BINDING_COUNT);
 }
 
 /* The result in a word. */
@@ -164,8 +175,10 @@ static void summarize(const struct invocation *invocation,
             invocation,
             "only existence was checked, not arguments, bindings or policies");
     } else if (is_amqp) {
-        report_note(invocation, "AMQP shows no bindings or policies; "
-                                "'--management-url' checks them too");
+        if (unseen_bindings(invocation) == 0) {
+            report_note(invocation, "AMQP shows no bindings or policies; "
+                                    "'--management-url' checks them too");
+        }
         if (drift->counts[LILYQ_DIFFERENT] > 0) {
             report_note(invocation,
                         "AMQP shows only the first difference of a resource");
@@ -220,6 +233,25 @@ static enum exit_code compare(struct invocation *invocation,
         "compared");
 }
 
+static enum exit_code print_findings(struct invocation *invocation)
+{
+    const enum lilyq_diff_format format =
+        (enum lilyq_diff_format)option_number(invocation, &format_option);
+    const struct lilyq_diff_style style = {
+        /* the text would list every binding, which one line sums up */
+        .fail_on = unseen_bindings(invocation) > 0 && format != LILYQ_DIFF_TEXT
+                       ? DIFFERENCES | 1U << LILYQ_UNVERIFIED
+                       : option_number(invocation, &fail_on_option),
+        .whole = invocation->reporter.verbose,
+        .colour = invocation->reporter.output_colour,
+        .columns = invocation->reporter.output_columns,
+    };
+
+    return output_rendered(
+        invocation,
+        lilyq_render_diff(invocation->run, format, &style, &invocation->sink));
+}
+
 static bool is_consistent(const struct invocation *invocation)
 {
     return option_excludes(invocation, &option_definitions,
@@ -246,12 +278,6 @@ static enum exit_code run_command(struct invocation *invocation)
     enum exit_code code = EXIT_DONE;
     const struct lilyq_policy_options *wanted = NULL;
     const unsigned chosen = option_number(invocation, &fail_on_option);
-    const struct lilyq_diff_style style = {
-        .fail_on = chosen,
-        .whole = invocation->reporter.verbose,
-        .colour = invocation->reporter.output_colour,
-        .columns = invocation->reporter.output_columns,
-    };
     struct lilyq_drift drift;
     bool owns = false;
 
@@ -285,11 +311,7 @@ static enum exit_code run_command(struct invocation *invocation)
         code = input_check_compared(invocation, &drift);
     }
     if (code == EXIT_DONE) {
-        code = output_rendered(
-            invocation, lilyq_render_diff(invocation->run,
-                                          (enum lilyq_diff_format)option_number(
-                                              invocation, &format_option),
-                                          &style, &invocation->sink));
+        code = print_findings(invocation);
     }
     if (code != EXIT_DONE) {
         return code;
@@ -304,7 +326,16 @@ static enum exit_code run_command(struct invocation *invocation)
         remedy_report_retired(invocation, false);
         remedy_report_commands(invocation, drift.kind == LILYQ_SOURCE_AMQP);
     }
-    return has_drift ? EXIT_DRIFT : EXIT_DONE;
+    const size_t unseen = unseen_bindings(invocation);
+    if (unseen > 0) {
+        report_error(invocation,
+                     "%s not compared: give the management API's URL with "
+                     "'--management-url' or an export with '--definitions', or "
+                     "accept the gap with '--fail-on "
+                     "missing,different,unexpected,shadowed'",
+                     lq_counted(invocation->arena, unseen, "binding"));
+    }
+    return has_drift || unseen > 0 ? EXIT_DRIFT : EXIT_DONE;
 }
 
 const struct command cmd_diff = {
@@ -314,7 +345,8 @@ const struct command cmd_diff = {
     .about =
         "Compares what 'lilyq plan' prints with what a RabbitMQ broker holds, "
         "prints every finding and what to do about it, and changes nothing. It "
-        "exits with 3 when it finds one of the first four kinds.\n"
+        "exits with 3 when it finds one of the first four kinds, or cannot "
+        "compare the bindings.\n"
         "\n"
         "  +  missing     planned, does not exist\n"
         "  ~  different   exists, not as planned\n"
@@ -325,10 +357,10 @@ const struct command cmd_diff = {
         "\n"
         "It asks the management API: --management-url, or [broker] "
         "management_url in lilyq.ini; without one, it uses AMQP, which shows "
-        "less. The broker, user, password and virtual host are found as 'lilyq "
-        "apply' finds them. With --definitions it needs no broker. With "
-        "--policies it also compares the policies that 'lilyq policies' "
-        "prints.\n"
+        "no bindings. The broker, user, password and virtual host are found as "
+        "'lilyq "
+        "apply' finds them. With --definitions it needs no broker. It also "
+        "compares the policies that 'lilyq policies' prints.\n"
         "\n"
         "A FILE may be a RabbitMQ definitions file. A further binding to one "
         "of its queues, or between its objects, is drift; other objects only "
