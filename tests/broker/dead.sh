@@ -4,7 +4,7 @@
 # For scripts that act on dead letters, after lib.sh. The entry is "orders" with
 # two retries; $type is the type of its queues.
 #
-#   begin TYPE            a virtual host with the entry, declared
+#   begin TYPE            a virtual host with the entry, declared without policies
 #   framework VERB ...    runs framework.py
 #   fill COUNT [FIRST]    hands letters over to the dead-letter queue
 #   numbers QUEUE         prints those of its letters, with blanks
@@ -25,9 +25,9 @@ begin() {
     # RabbitMQ 4.0 counts looks, and 3.10 does with a limit only
     ! at_least 4.0 || api PUT "policies/$vhost/endless" \
         '{"pattern":"dlq","apply-to":"queues","definition":{"delivery-limit":-1}}'
-    apply -q
+    apply -q --no-policies
     exits 0 "$type: all is declared"
-    "$lilyq" plan >plan.json
+    "$lilyq" plan -q --fail-on never >plan.json
 }
 
 framework() {

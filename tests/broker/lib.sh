@@ -175,7 +175,7 @@ definitions() {
 }
 
 planned() {
-    "$lilyq" plan -o definitions "${@:2}" | in_order >"$1"
+    "$lilyq" plan -q --fail-on never -o definitions "${@:2}" | in_order >"$1"
 }
 
 queue() {

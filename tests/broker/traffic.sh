@@ -31,7 +31,7 @@ begin() {
         "amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}")
     sent=0 told=0
     : >handled
-    apply -q "$1"
+    apply -q --management-url "http://127.0.0.1:$BROKER_API_PORT" "$1"
     exits 0 'a plan is declared'
 }
 
@@ -39,7 +39,7 @@ start() {
     local -r verb=$1
     local arguments=(handled)
     [[ $verb == consume ]] || arguments=("$3" $((sent + 1)))
-    "$lilyq" plan "$2" >"$verb.json"
+    "$lilyq" plan -q --fail-on never "$2" >"$verb.json"
     rm -f "$verb.out"
     "${talk[@]}" "$verb" "$verb.json" orders "${arguments[@]}" \
         >"$verb.out" 2>"$verb.err" &

@@ -44,7 +44,12 @@ class Lilyq:
         return self.ports.get(setting) or broker.setting(setting, self.node)
 
     def run(self, *arguments, port=None):
-        """Run it to its end, through another AMQP port if one is given."""
+        """Run it to its end, through another AMQP port if one is given.
+
+        `plan` is a gate only where the arguments name a threshold.
+        """
+        if arguments[0] == "plan" and not any(each.startswith("--fail-on") for each in arguments):
+            arguments = (*arguments, "--fail-on", "never")
         address = f"{broker.HOST}:{port or self._port('PORT')}"
         environment = {
             **os.environ,
