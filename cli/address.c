@@ -44,8 +44,7 @@ bool address_find(struct lq_arena *arena, struct lilyq_connection connection,
         *out = (struct lilyq_target){
             .addresses = lq_strdup(arena, out->addresses),
             .vhost = lq_strdup(arena, out->vhost),
-            .username = lq_strdup(arena, out->username ? out->username : ""),
-            .has_password = out->has_password};
+            .username = lq_strdup(arena, out->username ? out->username : "")};
     }
     arena->failed |= status == LILYQ_NOMEM;
     lilyq_free(run);
@@ -116,7 +115,8 @@ bool address_is_among(struct lq_arena *arena, const struct lilyq_target *some,
 bool address_shares_host(struct lq_arena *arena,
                          const struct lilyq_target *target)
 {
-    const char *const api = strstr(target->management, "//");
+    const char *apis = target->management;
+    const char *const api = strstr(take_address(arena, &apis), "//");
     bool found = false;
 
     for (const char *rest = target->addresses; api && !found && *rest;) {

@@ -17,6 +17,7 @@
 #define MANAGEMENT_VARIABLE "LILYQ_MANAGEMENT_URL"
 #define URL_VARIABLE "LILYQ_URL"
 #define URL_OPTIONS "'--url' and '--management-url'"
+#define BROKER_SOURCES "[broker] 'url' or " URL_VARIABLE
 
 /* Variables that applications read, and that may not be meant for lilyq. */
 static const char *const application_variables[] = {"RABBITMQ_URL", "AMQP_URL",
@@ -137,10 +138,11 @@ struct search {
     struct lilyq_setting file_vhost;
     struct lilyq_setting file_username;
     struct lilyq_setting file_password;
-    const char *url;  /* as written; NULL: the default one */
-    bool before_plan; /* a problem in the run would prevent its plan */
-    bool only_looks;  /* the run needs no AMQP if there is a management API */
-    bool writes;      /* it changes the broker, or is the dry run of that */
+    const char *url; /* as written; NULL: the default one */
+    bool is_offline; /* the run does not connect, and needs only the vhost */
+    bool is_assumed; /* it has skipped a source of the vhost that is unusable */
+    bool only_looks; /* the run needs no AMQP if there is a management API */
+    bool writes;     /* it changes the broker, or is the dry run of that */
 };
 
 /* Whether the broker or its management API is reached through TLS. */
@@ -218,6 +220,12 @@ static enum exit_code find_parts(struct search *search)
                                                                       : 0;
         parts[SOURCE_SECTION] |= rows[i].setting->place ? part : 0;
     }
+    for (const char *const *name = application_variables;
+         !search->application && *name; ++name) {
+        search->application = connection_variable(*name) ? *name : NULL;
+    }
+    parts[SOURCE_LILY] = consumer_has_url(invocation) ? PART_URL : 0;
+    parts[SOURCE_APPLICATION] = search->application ? PART_URL : 0;
     search->environment = input_environment(invocation);
     search->sources.names_environment = search->environment != NULL;
     return code;
@@ -238,15 +246,6 @@ static bool refers_to(const struct lilyq_setting *setting, const char *name)
 {
     return setting->kind == LILYQ_SETTING_VARIABLE &&
            lq_str_equal(setting->text, name);
-}
-
-/* An application's URL, unless the named environment itself refers to it. */
-static const char *application_url(const struct search *search,
-                                   const char *name)
-{
-    return search->environment && refers_to(&search->file_url, name)
-               ? NULL
-               : connection_variable(name);
 }
 
 /* The URL of '--url' or LILYQ_URL, which win over everything; or NULL. */
@@ -276,44 +275,148 @@ static enum lilyq_status locate(const struct search *search, const char *url,
                               : status;
 }
 
-/* The same, with the vhost that a write takes from its files if need be. */
-static enum exit_code locate_for_run(const struct search *search,
-                                     const char *url, const char *source,
-                                     struct lilyq_target *out)
+/* Whether a setting is from [broker], and not from an environment. */
+static bool is_shared(const struct lilyq_setting *setting)
 {
-    const enum exit_code code =
-        input_conclude(search->invocation, locate(search, url, source, out));
-    struct invocation quiet = *search->invocation;
-    const char *const defined = info_text(&quiet, LILYQ_INFO_DEFINITIONS_VHOST);
-
-    if (code != EXIT_DONE || !search->writes || address_names_vhost(url) ||
-        option_text(&quiet, &option_vhost)) {
-        return code;
-    }
-    quiet.reporter.quiet = true;
-    out->vhost = defined ? defined : out->vhost;
-    return consumer_vhost(&quiet, url, &out->vhost);
+    return setting->place && strstr(setting->place, ": [broker] '");
 }
 
-/* Finds where the named environment leads by itself. */
-static enum exit_code locate_environment(const struct search *search,
-                                         struct lilyq_target *out)
+/* The value of an option, or else of a setting; NULL if none is at hand. */
+static const char *peek(const struct search *search,
+                        const struct option_row *option,
+                        const struct lilyq_setting *setting)
 {
-    struct invocation *const invocation = search->invocation;
+    const char *text = option ? option_text(search->invocation, option) : NULL;
+
+    if (!text && !secret_is_missing(setting)) {
+        (void)secret_resolve(search->invocation, setting, &text);
+    }
+    return text;
+}
+
+/*
+ * Refuses the `vhost` of [broker] if it would replace the one in an
+ * environment's own URL. '/' is what a URL has for want of another.
+ */
+static enum exit_code check_shared_vhost(const struct search *search,
+                                         const char *vhost)
+{
+    if (!is_shared(&search->file_vhost) || is_shared(&search->file_url)) {
+        return EXIT_DONE;
+    }
+    const char *const url = peek(search, NULL, &search->file_url);
+    const char *const own =
+        url ? address_vhost(search->invocation->arena, url) : NULL;
+
+    if (!own || !*own || lq_str_equal(own, "/") || lq_str_equal(own, vhost)) {
+        return EXIT_DONE;
+    }
+    return command_refuse(
+        search->invocation,
+        "%s names vhost '%s', but %s is '%s': give the environment a 'vhost' "
+        "of its own",
+        search->file_url.place, own, search->file_vhost.place, vhost);
+}
+
+/* Says where the vhost is from, unless the run connects as the files say. */
+static void note_vhost(const struct search *search, const char *vhost,
+                       const char *source)
+{
+    if (search->is_offline || !search->choice.section_counts) {
+        report_note(search->invocation, "vhost '%s', from %s",
+                    lq_shown(search->invocation->arena, vhost), source);
+    }
+}
+
+/*
+ * The value of a setting that may name the vhost. A reference without a value
+ * is an error, but an offline run skips it and leaves `*out` alone.
+ */
+static enum exit_code resolve_for_vhost(struct search *search,
+                                        const struct lilyq_setting *setting,
+                                        const char **out)
+{
+    const struct invocation *const invocation = search->invocation;
+
+    if (search->is_offline && secret_is_missing(setting)) {
+        report_note(invocation, "%s: '%s' %s", setting->place,
+                    lq_shown(invocation->arena, setting->text),
+                    setting->kind == LILYQ_SETTING_FILE
+                        ? "is empty or cannot be read"
+                        : "is not set");
+        search->is_assumed = true;
+        return EXIT_DONE;
+    }
+    const enum exit_code code = secret_resolve(invocation, setting, out);
+
+    if (code != EXIT_DONE && !search->choice.section_counts) {
+        command_refuse(invocation,
+                       "so the virtual host is unknown: use '--vhost'");
+    }
+    return code;
+}
+
+/*
+ * Finds the vhost of the files: the section's 'vhost', the path of its 'url',
+ * or that of lily.toml. `*out` must be NULL, and stays so if they name none.
+ */
+static enum exit_code find_file_vhost(struct search *search, const char **out)
+{
     const char *const place = search->file_url.place;
     const char *url = NULL;
-    enum exit_code code = secret_resolve(invocation, &search->file_url, &url);
+    struct lilyq_target target;
+    enum exit_code code = resolve_for_vhost(search, &search->file_vhost, out);
 
     if (code != EXIT_DONE) {
         return code;
     }
-    if (!search->file_vhost.place || option_text(invocation, &option_vhost)) {
-        return locate_for_run(search, url, place, out);
+    if (*out) {
+        note_vhost(search, *out, search->file_vhost.place);
+        return check_shared_vhost(search, *out);
     }
-    code = input_conclude(invocation, locate(search, url, place, out));
-    return code == EXIT_DONE
-               ? secret_resolve(invocation, &search->file_vhost, &out->vhost)
-               : code;
+    code = resolve_for_vhost(search, &search->file_url, &url);
+    if (code == EXIT_DONE && url) {
+        code = input_conclude(search->invocation,
+                              locate(search, url, place, &target));
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (!url || !address_names_vhost(url)) {
+        return consumer_vhost(search->invocation, NULL, out);
+    }
+    *out = target.vhost;
+    note_vhost(search, *out, place);
+    return EXIT_DONE;
+}
+
+/* Finds where the named environment leads by itself. */
+static enum exit_code locate_environment(struct search *search,
+                                         struct lilyq_target *out)
+{
+    struct invocation *const invocation = search->invocation;
+    const bool quiet = invocation->reporter.quiet;
+    const char *url = NULL;
+    const char *vhost = NULL;
+    enum exit_code code = secret_resolve(invocation, &search->file_url, &url);
+
+    if (code == EXIT_DONE) {
+        code = input_conclude(invocation,
+                              locate(search, url, search->file_url.place, out));
+    }
+    if (code != EXIT_DONE || option_text(invocation, &option_vhost)) {
+        return code;
+    }
+    invocation->reporter.quiet = true;
+    code = find_file_vhost(search, &vhost);
+    invocation->reporter.quiet = quiet;
+    if (!vhost) {
+        vhost = info_text(invocation, LILYQ_INFO_DEFINITIONS_VHOST);
+    }
+    if (vhost) {
+        out->vhost = vhost;
+    }
+    return code;
 }
 
 /* Reports where a variable leads, and where the environment's `place` does. */
@@ -341,48 +444,51 @@ static enum exit_code refuse_unchecked(const struct search *search,
         name, search->environment);
 }
 
-/* Refuses a variable whose broker URL leads away from the environment. */
-static enum exit_code check_variable(const struct search *search,
-                                     const char *name)
+/* Refuses a LILYQ_URL that leads away from the environment. */
+static enum exit_code check_url_variable(struct search *search)
 {
     struct invocation *const invocation = search->invocation;
     struct lq_arena *const arena = invocation->arena;
+    const char *const url = connection_variable(URL_VARIABLE);
     const bool has_own_url =
-        search->file_url.place && !refers_to(&search->file_url, name);
+        search->file_url.place && !refers_to(&search->file_url, URL_VARIABLE);
     struct lilyq_target wanted;
     struct lilyq_target given;
     enum exit_code code =
-        locate_for_run(search, connection_variable(name), name, &given);
+        input_conclude(invocation, locate(search, url, URL_VARIABLE, &given));
 
     if (code != EXIT_DONE) {
         return code;
     }
     code = locate_environment(search, &wanted);
     if (code != EXIT_DONE) {
-        return code == EXIT_INVALID ? refuse_unchecked(search, name) : code;
+        return code == EXIT_INVALID ? refuse_unchecked(search, URL_VARIABLE)
+                                    : code;
     }
     if (!has_own_url) {
         wanted.addresses = given.addresses;
+    }
+    if (!address_names_vhost(url)) {
+        given.vhost = wanted.vhost;
     }
     if (address_is_among(arena, &given, &wanted)) {
         return arena->failed ? command_out_of_memory(invocation) : EXIT_DONE;
     }
     report_contradiction(
-        search, name,
+        search, URL_VARIABLE,
         lq_format(arena, "%s vhost '%s'", given.addresses, given.vhost),
         has_own_url ? search->file_url.place : search->file_vhost.place,
         lq_format(arena, "%s vhost '%s'", wanted.addresses, wanted.vhost));
     if (has_own_url) {
         return command_refuse(invocation,
-                              "unset %s to use the environment, or choose "
-                              "another broker with " URL_OPTIONS,
-                              name);
+                              "unset " URL_VARIABLE " to use the environment, "
+                              "or choose another broker with " URL_OPTIONS);
     }
     /* without the variable, the run would go to the default broker */
     return command_refuse(invocation,
                           "to use the environment on that broker, add "
-                          "--vhost=%s, or name that vhost in %s",
-                          lq_shell_quoted(arena, wanted.vhost), name);
+                          "--vhost=%s, or name that vhost in " URL_VARIABLE,
+                          lq_shell_quoted(arena, wanted.vhost));
 }
 
 /* Finds the printable addresses of a management URL. */
@@ -441,50 +547,6 @@ static enum exit_code check_management_variable(const struct search *search)
                           "URL, or choose the API with '--management-url'");
 }
 
-/* Whether a setting is from [broker], and not from an environment. */
-static bool is_shared(const struct lilyq_setting *setting)
-{
-    return setting->place && strstr(setting->place, ": [broker] '");
-}
-
-/* Finds the application's variable, and refuses one that contradicts. */
-static enum exit_code find_application(struct search *search)
-{
-    enum exit_code code = EXIT_DONE;
-
-    for (const char *const *name = application_variables;
-         code == EXIT_DONE && !own_url(search) && *name; ++name) {
-        const char *const url = application_url(search, *name);
-
-        if (url && environment_place(search)) {
-            code = check_variable(search, *name);
-            search->sources.match = MATCH_BROKER;
-        } else if (url && search->file_management.place &&
-                   !is_shared(&search->file_management)) {
-            /* only its API names the environment's broker: the check decides */
-            search->sources.match = MATCH_BROKER;
-        }
-        if (url && !search->application) {
-            search->application = *name;
-            search->sources.parts[SOURCE_APPLICATION] = PART_URL;
-        }
-    }
-    return code;
-}
-
-/* The value of an option, or else of a setting; NULL if none is at hand. */
-static const char *peek(const struct search *search,
-                        const struct option_row *option,
-                        const struct lilyq_setting *setting)
-{
-    const char *text = option ? option_text(search->invocation, option) : NULL;
-
-    if (!text && !secret_is_missing(setting)) {
-        (void)secret_resolve(search->invocation, setting, &text);
-    }
-    return text;
-}
-
 /* Whether a file has something to read; `path` may be NULL. */
 static bool is_readable(const char *path)
 {
@@ -494,8 +556,8 @@ static bool is_readable(const char *path)
     return path && !secret_is_missing(&file);
 }
 
-/* Finds how a URL of higher rank relates to the section's. */
-static void compare_with_section(struct search *search, const char *url)
+/* Whether a URL of higher rank has the section's address, vhost and user. */
+static bool has_section_login(const struct search *search, const char *url)
 {
     const struct invocation *const invocation = search->invocation;
     const struct lilyq_connection other = {
@@ -509,59 +571,24 @@ static void compare_with_section(struct search *search, const char *url)
     struct lilyq_target given;
     struct lilyq_target wanted;
 
-    if (section.url && address_find(invocation->arena, other, &given) &&
-        address_find(invocation->arena, section, &wanted) &&
-        address_is_among(invocation->arena, &given, &wanted)) {
-        search->sources.match = lq_str_equal(given.username, wanted.username)
-                                    ? MATCH_LOGIN
-                                    : MATCH_BROKER;
-        /* guest's default is no password of the section's own */
-        search->sources.section_can_log_in =
-            (search->sources.match != MATCH_LOGIN || !given.has_password) &&
-            (search->file_password.place
-                 ? is_readable(peek(search, NULL, &search->file_password))
-                 : wanted.has_password && strchr(section.url, '@'));
+    if (!section.url || !address_find(invocation->arena, other, &given) ||
+        !address_find(invocation->arena, section, &wanted)) {
+        return false;
     }
-}
-
-/*
- * Refuses a 'vhost' of [broker] that would replace the one in an environment's
- * own URL. '/' is what a URL has for want of another.
- */
-static enum exit_code check_shared_vhost(const struct search *search)
-{
-    const char *shared = NULL;
-    const char *url = NULL;
-    const char *own = NULL;
-
-    if (search->choice.vhost == SOURCE_SECTION &&
-        is_shared(&search->file_vhost) && !is_shared(&search->file_url)) {
-        shared = peek(search, NULL, &search->file_vhost);
-        url = peek(search, NULL, &search->file_url);
+    if (!address_names_vhost(url)) {
+        given.vhost = wanted.vhost;
     }
-    own = shared && url ? address_vhost(search->invocation->arena, url) : NULL;
-    if (!own || !*own || lq_str_equal(own, "/") || lq_str_equal(own, shared)) {
-        return EXIT_DONE;
-    }
-    return command_refuse(
-        search->invocation,
-        "%s names vhost '%s', but %s is '%s': give the environment a 'vhost' "
-        "of its own",
-        search->file_url.place, own, search->file_vhost.place, shared);
+    return address_is_among(invocation->arena, &given, &wanted) &&
+           lq_str_equal(given.username, wanted.username);
 }
 
 static enum exit_code choose(struct search *search)
 {
-    const char *const url = search->application
-                                ? connection_variable(search->application)
-                                : own_url(search);
+    const char *const url = own_url(search);
     const struct lilyq_setting *const management = &search->file_management;
 
-    if (url && management->place) {
-        compare_with_section(search, url);
-    }
-    search->sources.parts[SOURCE_LILY] =
-        consumer_has_url(search->invocation) ? PART_URL : 0;
+    search->sources.same_login =
+        url && management->place && has_section_login(search, url);
     /* two sections have the URLs, or one only passes the variable on */
     search->sources.section_is_split =
         is_shared(&search->file_url) != is_shared(management) ||
@@ -570,7 +597,7 @@ static enum exit_code choose(struct search *search)
         search->writes && !search->file_url.place && management->place &&
         !is_shared(management) && !refers_to(management, MANAGEMENT_VARIABLE);
     search->choice = target_choose(&search->sources);
-    return check_shared_vhost(search);
+    return EXIT_DONE;
 }
 
 /*
@@ -582,9 +609,8 @@ static enum exit_code check_overrides(struct search *search)
     const unsigned parts =
         search->writes ? target_overridden(&search->sources, &search->choice)
                        : 0;
-    const enum exit_code code = (parts & PART_URL) != 0
-                                    ? check_variable(search, URL_VARIABLE)
-                                    : EXIT_DONE;
+    const enum exit_code code =
+        (parts & PART_URL) != 0 ? check_url_variable(search) : EXIT_DONE;
 
     return code == EXIT_DONE && (parts & PART_MANAGEMENT) != 0
                ? check_management_variable(search)
@@ -680,16 +706,61 @@ static enum exit_code take(const struct search *search,
                : EXIT_DONE;
 }
 
-static enum exit_code find_vhost_and_user(struct search *search)
+/* Whether the path of the URL counts before the vhost of the files. */
+static bool url_has_vhost(const struct search *search)
 {
-    const enum exit_code code =
-        take(search, search->choice.vhost, &option_vhost, &search->file_vhost,
-             &search->found->vhost);
+    if (search->choice.url == SOURCE_APPLICATION ||
+        (search->choice.section_counts && search->file_vhost.place)) {
+        return false;
+    }
+    return address_names_vhost(search->url);
+}
 
-    return code == EXIT_DONE
-               ? take(search, search->choice.username, &username_option,
-                      &search->file_username, &search->found->username)
-               : code;
+/*
+ * Finds the vhost, unless it is the URL's. Refuses an application's URL with
+ * another vhost than the files name: its host may be the wrong one as well.
+ */
+static enum exit_code find_vhost(struct search *search)
+{
+    struct invocation *const invocation = search->invocation;
+    struct lq_arena *const arena = invocation->arena;
+    const char **const vhost = &search->found->vhost;
+
+    *vhost = option_text(invocation, &option_vhost);
+    if (*vhost || url_has_vhost(search)) {
+        return EXIT_DONE;
+    }
+    const enum exit_code code = find_file_vhost(search, vhost);
+
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (!*vhost && !address_names_vhost(search->url)) {
+        *vhost = info_text(invocation, LILYQ_INFO_DEFINITIONS_VHOST);
+    }
+    if (!*vhost || search->choice.url != SOURCE_APPLICATION ||
+        !address_names_vhost(search->url)) {
+        return EXIT_DONE;
+    }
+    const char *const named = address_vhost(arena, search->url);
+
+    if (!named) {
+        return command_out_of_memory(invocation);
+    }
+    if (lq_str_equal(named, *vhost)) {
+        return EXIT_DONE;
+    }
+    return command_refuse(invocation,
+                          "%s names vhost '%s', but the files name '%s': name "
+                          "the broker with " BROKER_SOURCES,
+                          search->source, lq_shown(arena, named),
+                          lq_shown(arena, *vhost));
+}
+
+static enum exit_code find_user(struct search *search)
+{
+    return take(search, search->choice.username, &username_option,
+                &search->file_username, &search->found->username);
 }
 
 /* Whether the run logs in as the broker's user. */
@@ -709,6 +780,15 @@ static enum exit_code find_password(struct search *search)
 
     if (source != SOURCE_OPTION && search->choice.url == SOURCE_OPTION &&
         search->found->read_url->has_password) {
+        return EXIT_DONE;
+    }
+    /* the variable is for lilyq's user, and this URL has a login of its own */
+    if (source == SOURCE_VARIABLE && search->choice.url == SOURCE_APPLICATION &&
+        search->found->read_url->has_password && !search->found->username) {
+        report_note(search->invocation,
+                    PASSWORD_VARIABLE " does not apply to the URL of %s, which "
+                                      "has a password",
+                    search->source);
         return EXIT_DONE;
     }
     if (source == SOURCE_VARIABLE) {
@@ -939,23 +1019,12 @@ static enum exit_code find_tls(struct search *search)
     return code;
 }
 
-/* Takes from lily.toml, and then from definitions, what nothing else has set.
- */
+/* Takes the login and the TLS files of lily.toml, for its own URL only. */
 static enum exit_code find_in_consumer(struct search *search)
 {
-    struct lilyq_connection *const found = search->found;
-    const enum exit_code code =
-        found->vhost
-            ? EXIT_DONE
-            : consumer_vhost(search->invocation, search->url, &found->vhost);
-
-    if (!found->vhost && !address_names_vhost(search->url)) {
-        found->vhost =
-            info_text(search->invocation, LILYQ_INFO_DEFINITIONS_VHOST);
-    }
-    return code == EXIT_DONE && search->choice.url == SOURCE_LILY
-               ? consumer_login(search->invocation, found)
-               : code;
+    return search->choice.url == SOURCE_LILY
+               ? consumer_login(search->invocation, search->found)
+               : EXIT_DONE;
 }
 
 static enum target_use use_of(const struct search *search)
@@ -992,48 +1061,24 @@ static enum exit_code set_check(const struct search *search,
                                use == USE_DECLARE || use == USE_POLICIES, api));
 }
 
-/* Says so, and returns true, unless a file's URL has the addresses in use. */
-static bool report_other_broker(const struct search *search, const char *used,
-                                const struct lilyq_setting *url)
+/*
+ * Whether a password would go to an application's URL, although the section
+ * shows that it is meant for another user or host.
+ */
+static bool misdirects_password(const struct search *search,
+                                const struct lilyq_target *target)
 {
-    const struct invocation *const invocation = search->invocation;
-    const struct lilyq_connection connection = {
-        .url = url->text, .username = "", .password = ""};
-    struct lilyq_target named;
-
-    if (!url->text || !address_find(invocation->arena, connection, &named)) {
-        report_note(invocation, "%s chooses broker %s, and overrides %s",
-                    search->application, used, url->place);
-        return true;
-    }
-    if (address_list_is_among(invocation->arena, used, named.addresses)) {
+    if (search->choice.url != SOURCE_APPLICATION || !search->found->password) {
         return false;
     }
-    report_warning(invocation,
-                   "%s chooses broker %s, and overrides %s of %s; unset the "
-                   "variable to use that broker",
-                   search->application, used, named.addresses, url->place);
-    return true;
-}
+    const char *const user =
+        peek(search, &username_option, &search->file_username);
 
-/* An application's variable may have been set for another program. */
-static void compare_application(const struct search *search, const char *used)
-{
-    struct lilyq_setting url = search->file_url;
-
-    if (search->choice.url != SOURCE_APPLICATION) {
-        return;
+    if (user && !lq_str_equal_or_null(user, target->username)) {
+        return true;
     }
-    if (url.place) {
-        url.text = peek(search, NULL, &search->file_url);
-        (void)report_other_broker(search, used, &url);
-        return;
-    }
-    for (size_t i = 0; consumer_url_at(search->invocation, i, &url); ++i) {
-        if (url.place && report_other_broker(search, used, &url)) {
-            return;
-        }
-    }
+    return search->choice.management == SOURCE_SECTION &&
+           !address_shares_host(search->invocation->arena, target);
 }
 
 /* Finds where the settings lead, says so, and asks for a missing password. */
@@ -1063,7 +1108,13 @@ static enum exit_code settle(const struct search *search, struct target *out)
                        "the '/' out for vhost '/'",
                        search->source);
     }
-    compare_application(search, target.addresses);
+    if (misdirects_password(search, &target)) {
+        return command_refuse(
+            invocation,
+            "%s leads to %s %s, but [broker] names another host or user, so "
+            "the password was not sent: name the broker with " BROKER_SOURCES,
+            search->source, out->addresses, out->login);
+    }
     consumer_compare_vhost(invocation, target.vhost);
     report_detail(invocation, "broker from %s: %s %s", search->source,
                   out->addresses, out->login);
@@ -1109,9 +1160,9 @@ static enum exit_code find(struct invocation *invocation, bool only_looks,
                            struct target *out)
 {
     static enum exit_code (*const steps[])(struct search *) = {
-        find_parts,      find_application,    choose,          check_overrides,
-        find_url,        find_vhost_and_user, find_management, find_proxy,
-        find_password,   note_unused,         warn_no_effect,  find_tls,
+        find_parts,      choose,      check_overrides, find_url,
+        find_vhost,      find_user,   find_management, find_proxy,
+        find_password,   note_unused, warn_no_effect,  find_tls,
         find_in_consumer};
     struct search search = {.invocation = invocation,
                             .found = &out->connection,
@@ -1165,111 +1216,56 @@ enum exit_code connection_find_view(struct invocation *invocation,
     return find(invocation, true, out);
 }
 
-static void note_vhost(const struct search *search, const char *vhost,
-                       const char *source)
-{
-    report_note(search->invocation, "vhost '%s', from %s",
-                lq_shown(search->invocation->arena, vhost), source);
-}
-
-/*
- * Finds the first application's variable that has a valid URL. Sets `*assumed`
- * if it skips one that has not.
- */
-static void find_valid_application(struct search *search, bool *assumed)
-{
-    for (const char *const *name = application_variables;
-         !own_url(search) && !search->application && *name; ++name) {
-        const char *const url = application_url(search, *name);
-
-        struct lilyq_target target;
-
-        if (url && environment_place(search)) {
-            report_note(
-                search->invocation, "%s does not apply to environment '%s'",
-                *name,
-                lq_shown(search->invocation->arena, search->environment));
-        } else if (url && address_vhost(search->invocation->arena, url)) {
-            search->application = *name;
-            search->sources.parts[SOURCE_APPLICATION] = PART_URL;
-        } else if (url && !search->before_plan) {
-            (void)locate(search, url, *name, &target);
-            note_problems(search->invocation);
-            *assumed = true;
-        }
-    }
-}
-
-/* Whether a setting has a value. Sets `*assumed` if its reference has none. */
-static bool is_available(const struct search *search,
-                         const struct lilyq_setting *setting, bool *assumed)
-{
-    if (!secret_is_missing(setting)) {
-        return setting->kind != LILYQ_SETTING_ABSENT;
-    }
-    report_note(search->invocation, "%s: '%s' %s", setting->place,
-                lq_shown(search->invocation->arena, setting->text),
-                setting->kind == LILYQ_SETTING_FILE
-                    ? "is empty or cannot be read"
-                    : "is not set");
-    *assumed = true;
-    return false;
-}
-
 /* Chooses among the sources that need no secret; `*out` may stay NULL. */
-static enum exit_code find_named_vhost(struct search *search, bool *assumed,
-                                       const char **out)
+static enum exit_code find_named_vhost(struct search *search, const char **out)
 {
+    struct invocation *const invocation = search->invocation;
     struct lilyq_target target;
     enum exit_code code = find_parts(search);
 
     if (code != EXIT_DONE) {
         return code;
     }
-    find_valid_application(search, assumed);
     search->choice = target_choose(&search->sources);
-    if (search->choice.vhost == SOURCE_SECTION &&
-        is_available(search, &search->file_vhost, assumed)) {
-        code = check_shared_vhost(search);
-        if (code == EXIT_DONE) {
-            code = secret_resolve(search->invocation, &search->file_vhost, out);
-        }
-        if (code == EXIT_DONE) {
-            note_vhost(search, *out, search->file_vhost.place);
-        }
+    if (!search->choice.section_counts) {
+        code = find_url_text(search);
+    }
+    if (code == EXIT_DONE && own_url(search)) {
+        code = input_conclude(
+            invocation, locate(search, search->url, search->source, &target));
+    }
+    if (code == EXIT_DONE && !url_has_vhost(search)) {
+        code = find_file_vhost(search, out);
+    }
+    if (code != EXIT_DONE || *out || !search->url) {
         return code;
     }
-    if (search->choice.url == SOURCE_SECTION &&
-        !is_available(search, &search->file_url, assumed)) {
-        search->choice.url = SOURCE_NONE;
+    const char *const vhost = address_vhost(invocation->arena, search->url);
+
+    if (invocation->arena->failed) {
+        return command_out_of_memory(invocation);
     }
-    code = find_url_text(search);
-    if (code == EXIT_DONE) {
-        code =
-            input_conclude(search->invocation, locate(search, search->url,
-                                                      search->source, &target));
+    if (!vhost) {
+        report_note(invocation, "%s is not a valid broker URL", search->source);
+        search->is_assumed = true;
+    } else if (address_names_vhost(search->url)) {
+        *out = vhost;
+        note_vhost(search, vhost, search->source);
     }
-    if (code == EXIT_DONE && address_names_vhost(search->url)) {
-        *out = target.vhost;
-        note_vhost(search, *out, search->source);
-    }
-    return code == EXIT_DONE
-               ? consumer_vhost(search->invocation, search->url, out)
-               : code;
+    return EXIT_DONE;
 }
 
 enum exit_code connection_named_vhost(struct invocation *invocation,
                                       const char **out)
 {
     const bool quiet = invocation->reporter.quiet;
-    struct search search = {.invocation = invocation, .before_plan = true};
-    bool assumed = false;
+    struct search search = {.invocation = invocation, .is_offline = true};
     enum exit_code code = EXIT_DONE;
 
     *out = option_named(invocation, option_vhost.name);
     if (!*out) {
         invocation->reporter.quiet = true;
-        code = find_named_vhost(&search, &assumed, out);
+        code = find_named_vhost(&search, out);
         invocation->reporter.quiet = quiet;
     }
     return code;
@@ -1277,12 +1273,11 @@ enum exit_code connection_named_vhost(struct invocation *invocation,
 
 enum exit_code connection_vhost(struct invocation *invocation, const char **out)
 {
-    struct search search = {.invocation = invocation};
-    bool assumed = false;
+    struct search search = {.invocation = invocation, .is_offline = true};
     enum exit_code code = EXIT_DONE;
 
     *out = option_named(invocation, option_vhost.name);
-    code = *out ? EXIT_DONE : find_named_vhost(&search, &assumed, out);
+    code = *out ? EXIT_DONE : find_named_vhost(&search, out);
     if (code != EXIT_DONE) {
         return code;
     }
@@ -1291,12 +1286,9 @@ enum exit_code connection_vhost(struct invocation *invocation, const char **out)
     }
     if (!*out) {
         *out = "/";
-        if (search.url) {
-            note_vhost(&search, *out, search.source);
-        }
     }
     consumer_compare_vhost(invocation, *out);
-    if (assumed) {
+    if (search.is_assumed) {
         report_warning(invocation,
                        "assuming vhost '%s'; '--vhost' names another",
                        lq_shown(invocation->arena, *out));

@@ -29,11 +29,11 @@ struct target {
 bool connection_is_named(const struct invocation *invocation);
 
 /*
- * Finds the settings of the connection: options first, then the environment,
- * [broker] of the loaded files, and the defaults. The vhost, user
- * and password of [broker] do not apply to a URL from elsewhere: a password
- * must not go to a broker that it was not meant for. Reports what is wrong,
- * such as a variable that leads a write away from the named environment.
+ * Finds the settings of the connection: options first, then lilyq's variables,
+ * the loaded files, an application's variable, and the defaults. The user and
+ * password of [broker] do not apply to a URL from elsewhere: a password must
+ * not go to a broker that it was not meant for. Reports what is wrong, such as
+ * a variable that leads a write away from the named environment.
  */
 enum exit_code connection_find(struct invocation *invocation,
                                struct target *out);

@@ -150,44 +150,6 @@ enum exit_code consumer_url(const struct invocation *invocation,
     return EXIT_DONE;
 }
 
-/* A key of one file, with its value as text: NULL if that is not at hand. */
-static struct lilyq_setting peek(const struct invocation *invocation,
-                                 size_t index, const char *key)
-{
-    struct lilyq_setting setting;
-    const char *text = NULL;
-
-    (void)lilyq_consumer_setting(invocation->run, index, key, &setting);
-    if (!is_secret(&setting) && !secret_is_missing(&setting)) {
-        (void)secret_resolve(invocation, &setting, &text);
-    }
-    setting.text = text;
-    return setting;
-}
-
-bool consumer_url_at(const struct invocation *invocation, size_t index,
-                     struct lilyq_setting *out)
-{
-    if (!lilyq_consumer_setting(invocation->run, index, "hostname", out)) {
-        return false;
-    }
-    if (out->withheld) {
-        *out = (struct lilyq_setting){.kind = LILYQ_SETTING_ABSENT};
-        return true;
-    }
-    *out = peek(invocation, index, "connection_string");
-    if (out->place) {
-        return true;
-    }
-    *out = peek(invocation, index, "hostname");
-    if (out->text) {
-        out->text = url_of(invocation->arena, out->text,
-                           peek(invocation, index, "port").text,
-                           peek(invocation, index, "use_tls").text);
-    }
-    return true;
-}
-
 static enum exit_code fill(const struct invocation *invocation, const char *key,
                            const char *options, const char **out)
 {

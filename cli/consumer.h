@@ -1,6 +1,6 @@
 /*
  * The connection of the application itself, from lily.toml and its variables.
- * Its values are the defaults of lowest rank. Each function reports what is
+ * Its values rank below those of [broker]. Each function reports what is
  * wrong, and leaves its results alone if no file has a value.
  */
 #ifndef CLI_CONSUMER_H
@@ -15,13 +15,6 @@ bool consumer_has_url(const struct invocation *invocation);
 /* Finds the URL of the broker, and its place in the file. */
 enum exit_code consumer_url(const struct invocation *invocation,
                             const char **url, const char **source);
-
-/*
- * The URL of one file, for comparing; false past the last file. It has no place
- * if the file names no broker, and no text if only the application knows it.
- */
-bool consumer_url_at(const struct invocation *invocation, size_t index,
-                     struct lilyq_setting *out);
 
 /*
  * Fills in the user, password and TLS files that a connection lacks. Only for

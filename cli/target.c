@@ -19,20 +19,6 @@ static enum target_source first_with(const struct target_sources *sources,
     return SOURCE_NONE;
 }
 
-/* An application's user may have no access to the environment's API. */
-static enum target_source choose_url(const struct target_sources *sources)
-{
-    const enum target_source first = first_with(sources, PART_URL, SOURCE_LILY);
-    const bool is_complete = has(sources, SOURCE_SECTION, PART_URL) &&
-                             has(sources, SOURCE_SECTION, PART_MANAGEMENT) &&
-                             sources->section_can_log_in;
-
-    return first == SOURCE_APPLICATION && sources->match != MATCH_NONE &&
-                   is_complete
-               ? SOURCE_SECTION
-               : first;
-}
-
 static bool matches_section(const struct target_sources *sources,
                             enum target_source url)
 {
@@ -40,13 +26,12 @@ static bool matches_section(const struct target_sources *sources,
     if (url == SOURCE_OPTION && !sources->names_environment) {
         return false;
     }
-    /* only the check for one broker can tell whether these two agree */
-    if (url == SOURCE_VARIABLE && sources->api_must_agree) {
+    /* the section has no URL: the check for one broker must decide */
+    if (url == SOURCE_APPLICATION ||
+        (url == SOURCE_VARIABLE && sources->api_must_agree)) {
         return true;
     }
-    return sources->match == MATCH_LOGIN ||
-           (sources->match == MATCH_BROKER && sources->names_environment &&
-            url == SOURCE_APPLICATION);
+    return sources->same_login;
 }
 
 static enum target_source
@@ -84,16 +69,17 @@ static bool is_mixed(const struct target_sources *sources,
 
 struct target_choice target_choose(const struct target_sources *sources)
 {
-    struct target_choice choice = {.url = choose_url(sources)};
-    const bool counts =
-        choice.url == SOURCE_NONE || choice.url >= SOURCE_SECTION;
+    struct target_choice choice = {
+        .url = first_with(sources, PART_URL, SOURCE_APPLICATION)};
+    const bool counts = choice.url == SOURCE_NONE ||
+                        choice.url == SOURCE_SECTION ||
+                        choice.url == SOURCE_LILY;
     const enum target_source last = counts ? SOURCE_SECTION : SOURCE_VARIABLE;
 
     choice.section_counts = counts;
     choice.section_matches = counts || matches_section(sources, choice.url);
     choice.management = choose_management(sources, &choice);
     choice.mixed = is_mixed(sources, &choice);
-    choice.vhost = first_with(sources, PART_VHOST, last);
     choice.username = first_with(sources, PART_USERNAME, last);
     choice.password = first_with(sources, PART_PASSWORD, last);
     return choice;

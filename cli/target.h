@@ -14,9 +14,9 @@ enum target_source {
     SOURCE_NONE,
     SOURCE_OPTION,
     SOURCE_VARIABLE,    /* LILYQ_URL, LILYQ_MANAGEMENT_URL */
-    SOURCE_APPLICATION, /* RABBITMQ_URL, AMQP_URL */
     SOURCE_SECTION,     /* [broker] with the named environment */
     SOURCE_LILY,        /* lily.toml with its variables */
+    SOURCE_APPLICATION, /* RABBITMQ_URL, AMQP_URL */
     SOURCE_COUNT
 };
 
@@ -29,28 +29,20 @@ enum target_part {
     PART_PASSWORD = 16
 };
 
-/* How the URL of the highest rank relates to the section's. */
-enum target_match {
-    MATCH_NONE,   /* another address or vhost, or unknown */
-    MATCH_BROKER, /* the same, as another user */
-    MATCH_LOGIN
-};
-
 /* What the sources say. */
 struct target_sources {
     unsigned parts[SOURCE_COUNT]; /* that each one has: enum target_part */
-    enum target_match match;
+    bool same_login; /* the first URL has the address, vhost and user of the
+                        section */
     bool names_environment;
-    bool section_can_log_in; /* only it has the password of its user */
-    bool section_is_split;   /* its two URLs are written in different places */
-    bool api_must_agree;     /* a write; the environment has only an API */
+    bool section_is_split; /* its two URLs are written in different places */
+    bool api_must_agree;   /* a write; the environment has only an API */
 };
 
 /* Where each part comes from. SOURCE_NONE: from the URL, or there is none. */
 struct target_choice {
     enum target_source url;
     enum target_source management;
-    enum target_source vhost;
     enum target_source username;
     enum target_source password;
     bool section_counts;  /* its vhost and login are meant for this URL */
@@ -58,7 +50,7 @@ struct target_choice {
     bool mixed;           /* the two URLs were not written for each other */
 };
 
-/* Chooses the source of every part. */
+/* Chooses the source of every part but the vhost, which depends on the URL. */
 struct target_choice target_choose(const struct target_sources *sources);
 
 /*

@@ -91,6 +91,29 @@ sed -i "s/$own/$other/" lilyq.ini
 LILYQ_URL=$url run "$lilyq" apply --env staging
 like "$status $err" '^1 .*not the same broker' 'which must be the broker of that API'
 
+# An application's variable leads to the other broker, which has the same passwords: a
+# login there works only if lilyq sends the user's password.
+queue stray >stray.ini
+other_port=$(sed -n 's/^BROKER_PORT=//p' "$tap_scratch/other/settings")
+application=amqp://$BROKER_USER:wrong@127.0.0.1:$other_port/$vhost
+export LILYQ_PASSWORD=$BROKER_PASSWORD
+printf '%s\n' '[broker]' "url = $url" >broker.ini
+AMQP_URL=$application run "$lilyq" apply broker.ini stray.ini
+exits 0 "the file's broker outranks an application's"
+has "$(api GET "definitions/$vhost")" '"stray"' 'and gets the queue'
+AMQP_URL=$application run "$lilyq" apply stray.ini
+like "$status $err" '^1 .*LILYQ_PASSWORD does not apply.*(login|ACCESS_REFUSED)' \
+    "the application's broker never gets LILYQ_PASSWORD"
+printf '%s\n' '[broker]' "management_url = http://$own" >broker.ini
+for command in diff apply; do
+    AMQP_URL=${application/wrong/$BROKER_PASSWORD} run "$lilyq" "$command" broker.ini stray.ini
+    like "$status $err" '^1 .*not the same broker' "$command checks it against the file's API"
+done
+hasnt "$(on_other api GET "definitions/$vhost")" '"stray"' 'the other broker gets no queue'
+printf '%s\n' "vhost = $vhost" >>broker.ini
+AMQP_URL=${url%/*} run "$lilyq" diff broker.ini stray.ini
+like "$status $err" "^0 .*in sync.*$own" "the right broker is used with the file's API and vhost"
+
 # The environment is the other broker, and the variables are left over from this one.
 queue new >new.ini
 environment "$(on_other eval 'echo "amqp://$BROKER_USER@127.0.0.1:$BROKER_PORT/$vhost"')" \

@@ -58,20 +58,68 @@ broker 'url = amqp://127.0.0.1:4/four'
 target 'takes the URL of [broker]' \
     "$(in_broker url): 127.0.0.1:4 vhost 'four' as guest" broker.ini
 export AMQP_URL=amqp://127.0.0.1:3/three
-target 'prefers AMQP_URL' \
-    "AMQP_URL: 127.0.0.1:3 vhost 'three' as guest" broker.ini
+target 'takes AMQP_URL if the file names no broker' \
+    "AMQP_URL: 127.0.0.1:3 vhost 'three' as guest" plain.ini
 export RABBITMQ_URL=amqp://127.0.0.1:2/two
 target 'prefers RABBITMQ_URL' \
-    "RABBITMQ_URL: 127.0.0.1:2 vhost 'two' as guest" broker.ini
+    "RABBITMQ_URL: 127.0.0.1:2 vhost 'two' as guest" plain.ini
+target 'prefers [broker] to both' \
+    "$(in_broker url): 127.0.0.1:4 vhost 'four' as guest" broker.ini
+hasnt "$err" 'RABBITMQ_URL' 'without a word'
 export LILYQ_URL=amqp://127.0.0.1:1/one
 target 'prefers LILYQ_URL' \
     "LILYQ_URL: 127.0.0.1:1 vhost 'one' as guest" broker.ini
-target 'prefers --url' "--url: 127.0.0.1:7 vhost '/' as guest" \
-    --url amqp://127.0.0.1:7 broker.ini
+target 'prefers --url' "--url: 127.0.0.1:7 vhost 'seven' as guest" \
+    --url amqp://127.0.0.1:7/seven broker.ini
 LILYQ_URL='' RABBITMQ_URL='' \
     target 'treats an empty variable as not set' \
-    "AMQP_URL: 127.0.0.1:3 vhost 'three' as guest" broker.ini
-unset LILYQ_URL RABBITMQ_URL AMQP_URL
+    "AMQP_URL: 127.0.0.1:3 vhost 'three' as guest" plain.ini
+unset LILYQ_URL RABBITMQ_URL
+broker 'url = ${env:WHERE}'
+refuses 'lets no variable stand in for a URL that has no value' \
+    "lilyq: $(in_broker url): the environment variable 'WHERE' is not set" broker.ini
+broker 'url = ${env:AMQP_URL}' 'username = deployer'
+RABBITMQ_URL=amqp://127.0.0.1:2/two LILYQ_PASSWORD=hush-variable \
+    target 'lets [broker] refer to the variable' \
+    "$(in_broker url): 127.0.0.1:3 vhost 'three' as deployer" broker.ini
+
+# An application's URL, beside a file that names a part of its broker.
+name_it="name the broker with [broker] 'url' or LILYQ_URL"
+broker 'vhost = four'
+refuses "refuses an application's URL for another virtual host" \
+    "lilyq: AMQP_URL names vhost 'three', but the files name 'four': $name_it" -q broker.ini
+target 'unless --vhost decides' "AMQP_URL: 127.0.0.1:3 vhost 'x' as guest" --vhost x broker.ini
+AMQP_URL=amqp://127.0.0.1:3/%66our target 'takes one for the same virtual host' \
+    "AMQP_URL: 127.0.0.1:3 vhost 'four' as guest" broker.ini
+
+# sends NAME ARGS...: a password is found, and the run tries to connect.
+sends() {
+    apply "${@:2}" broker.ini
+    like "$status $err" '^1 .*(cannot connect|management API http)' "$1"
+}
+
+# withholds NAME ARGS...
+withholds() {
+    apply "${@:2}" broker.ini
+    like "$status $err" '^2 .*AMQP_URL leads to .*the password was not sent' "$1"
+}
+
+export AMQP_URL=amqp://app:hush-url@$closed LILYQ_PASSWORD=hush-variable
+broker "management_url = http://$other"
+sends "uses the application's own login" -v
+has "$err" "management API from $(in_broker management_url)" "and the file's management API"
+has "$err" 'LILYQ_PASSWORD does not apply to the URL of AMQP_URL' 'but not LILYQ_PASSWORD'
+sends 'another user needs it' --username deployer
+hasnt "$err" 'LILYQ_PASSWORD does not apply' 'and gets it'
+AMQP_URL=amqp://app@$closed
+sends "so does a URL without a password, on the API's host"
+broker "management_url = http://$bad_host"
+withholds 'but not on another host'
+withholds 'nor does it get a password file there' --password-file - <<<hush-stdin
+broker 'username = deployer'
+withholds "nor for another user than the file's"
+AMQP_URL=amqp://deployer@$closed sends "it gets it for the file's user"
+unset AMQP_URL LILYQ_PASSWORD
 
 # The brokers of environments.
 broker 'url = amqp://127.0.0.1:4/four' "management_url = http://$closed" \
@@ -115,7 +163,20 @@ target 'prefers the options to them' \
     "$(in_broker url): 127.0.0.1:4 vhost '6' as sixth" \
     --vhost 6 --username sixth broker.ini
 target 'ignores [broker] for another URL' \
-    "--url: 127.0.0.1:9 vhost '/' as guest" --url amqp://127.0.0.1:9 broker.ini
+    "--url: 127.0.0.1:9 vhost '/' as guest" --url amqp://127.0.0.1:9/%2F broker.ini
+target 'takes only its virtual host for a URL without one' \
+    "--url: 127.0.0.1:9 vhost 'five' as guest" --url amqp://127.0.0.1:9 broker.ini
+has "$err" "lilyq: vhost 'five', from $(in_broker vhost)" 'and says so'
+for key in url vhost; do
+    broker "$key = \${env:NONE}"
+    refuses "does not guess the virtual host behind a missing $key" \
+        "lilyq: $(in_broker $key): the environment variable 'NONE' is not set
+lilyq: so the virtual host is unknown: use '--vhost'" --url amqp://127.0.0.1:9 broker.ini
+    LILYQ_URL=amqp://127.0.0.1:9/v target 'nor needs it for a URL that has one' \
+        "LILYQ_URL: 127.0.0.1:9 vhost 'v' as guest" broker.ini
+    target 'or with --vhost' "--url: 127.0.0.1:9 vhost 'v' as guest" \
+        --url amqp://127.0.0.1:9 --vhost v broker.ini
+done
 broker 'vhost = five' 'username = fifth' 'password_file = pw'
 printf 'hush-file' >pw
 target 'uses [broker] without a URL' \
@@ -328,10 +389,12 @@ like "$err" "^lilyq: broker.ini:[0-9]+: \[broker\] 'management_url': management 
 broker "url = amqp://$closed/own" "management_url = http://$closed"
 place=$(in_broker management_url)
 LILYQ_URL=amqp://$closed apply -v broker.ini
+has "$err" "management API from $place" "keeps a management_url for the file's address and user"
+LILYQ_URL=amqp://$closed/other apply -v broker.ini
 has "$err" "lilyq: $place does not apply to the URL of LILYQ_URL; '--management-url' does" \
     'says that a management_url is left out'
 hasnt "$err" 'management API from' 'and leaves it out'
-LILYQ_URL=amqp://$closed LILYQ_MANAGEMENT_URL=http://$other \
+LILYQ_URL=amqp://$closed/other LILYQ_MANAGEMENT_URL=http://$other \
     apply -v broker.ini
 has "$err" "lilyq: management API from LILYQ_MANAGEMENT_URL: http://$other" \
     'takes one from the environment'

@@ -55,12 +55,14 @@ for command in diff export 'lint --all-queues' 'dlq list' 'dlq list --scan 1' 'd
 done
 run "$lilyq" apply
 has "$err" 'no password for localhost:4' 'so does a write without an environment'
-goes "localhost:3 vhost '/'" '--url chooses any broker' --url amqp://u@localhost:3
+goes "localhost:3 vhost 'shop'" '--url chooses any broker' --url amqp://u@localhost:3
 stops LILYQ_URL '--management-url does not' --management-url http://localhost:7
 
-for url in localhost:5/live localhost:5 localhost:5/shop,amqp://u@localhost:4/shop; do
+for url in localhost:5/live localhost:5/%2F localhost:4 localhost:5/shop,amqp://u@localhost:4/shop; do
     LILYQ_URL=amqp://u@$url stops LILYQ_URL "$url is another place"
 done
+LILYQ_URL=amqp://u@localhost:5 goes "localhost:5 vhost 'shop'" 'a URL without a vhost agrees' -v
+like "$err" 'management API from .*localhost:7' "and keeps the environment's API"
 LILYQ_URL=amqp://u@localhost:5/live goes "localhost:5 vhost 'x'" '--vhost counts for both' --vhost x
 for address in localhost:6 LocalHost:5 127.0.0.1:5 '[::1]:5'; do
     LILYQ_URL="amqp://other@$address/%73hop?heartbeat=5" goes "$address vhost 'shop'" \
@@ -90,6 +92,7 @@ for line in '' 'url = ${env:LILYQ_URL}'; do
     environment 'vhost = qa' "$line"
     LILYQ_URL=amqp://u@localhost:4/qa goes "localhost:4 vhost 'qa'" \
         "the variable gives the URL for a vhost${line:+, with $line}"
+    LILYQ_URL=amqp://u@localhost:4 goes "localhost:4 vhost 'qa'" 'and need not name it'
     stops LILYQ_URL 'but no other vhost'
     has "$err" 'add --vhost=qa,' 'the advice keeps that broker'
     goes "localhost:5 vhost 'qa'" 'and works' --vhost=qa

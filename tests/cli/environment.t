@@ -28,32 +28,29 @@ chooses() {
 }
 
 for variable in RABBITMQ_URL AMQP_URL; do
-    run env "$variable=amqp://u:hush@localhost:4/live" "$lilyq" apply --policies --env staging \
+    run env "$variable=amqp://u:hush@localhost:4/live" "$lilyq" apply --env staging \
         entries.ini broker.ini
-    exits 2 "$variable may not contradict the environment"
-    is "$err" "lilyq: $variable contradicts environment 'staging'; nothing was done
-lilyq: $variable: localhost:4 vhost 'live'
-lilyq: broker.ini:2: [broker:staging] 'url': localhost:5, localhost:6 vhost 'shop'
-lilyq: unset $variable to use the environment, or choose another broker with '--url' and \
-'--management-url'" 'both are named'
+    chooses "localhost:5, localhost:6 vhost 'shop'" "the environment outranks $variable"
+    hasnt "$err" "$variable" 'without a word'
 done
-for other in localhost:5/live localhost:55/shop localhost:5/shop,amqp://u@localhost:4/shop; do
-    LILYQ_ENV=staging AMQP_URL=amqp://u@$other apply broker.ini
-    has "$err" 'AMQP_URL contradicts' "$other contradicts the environment of LILYQ_ENV"
-done
-RABBITMQ_URL='amqp://u@127.0.0.1:6/%73hop?heartbeat=9' apply --env staging broker.ini
-chooses "127.0.0.1:6 vhost 'shop'" "another spelling of one of the environment's nodes agrees"
+LILYQ_ENV=staging AMQP_URL=amqp://u@localhost:5/live apply broker.ini
+chooses "localhost:5, localhost:6 vhost 'shop'" 'so does the environment of LILYQ_ENV'
+AMQP_URL=amqp://u@localhost:4 apply --env qa broker.ini
+chooses "localhost:4 vhost 'qa'" 'the variable gives the broker for a vhost alone'
 
 export RABBITMQ_URL=amqp://u@localhost:4/live
-apply --env qa broker.ini
-has "$err" "[broker:qa] 'vhost': localhost:4 vhost 'qa'" 'a vhost alone can be contradicted'
+for command in apply diff; do
+    run "$lilyq" "$command" --env qa entries.ini broker.ini
+    like "$status $err" "^2 .*RABBITMQ_URL names vhost 'live', but the files name 'qa'" \
+        "$command lets it choose no other vhost"
+done
 apply --env shared broker.ini
 chooses "localhost:4 vhost 'shared'" 'an environment may refer to the variable'
 LILYQ_URL=amqp://u@localhost:7 run "$lilyq" diff --env staging entries.ini broker.ini
-chooses "localhost:7 vhost '/'" 'LILYQ_URL wins for a read'
+chooses "localhost:7 vhost 'shop'" 'LILYQ_URL wins for a read'
 has "$err" "LILYQ_URL overrides environment 'staging' (broker.ini:2: " 'and says so'
 apply --env staging --url amqp://u@localhost:8 broker.ini
-chooses "localhost:8 vhost '/'" '--url wins'
+chooses "localhost:8 vhost 'shop'" '--url wins'
 has "$err" "--url overrides environment 'staging'" 'and says so too'
 run "$lilyq" plan -o definitions --env staging entries.ini broker.ini
 is "$(jq -r '.queues[0].vhost' "$out_file")" shop "a plan is for the environment's vhost"
@@ -67,6 +64,8 @@ for command in apply diff 'plan -o definitions'; do
     like "$status $err" "^2 .*names vhost 'shop', but .* is 'live'" \
         "$command lets no shared vhost replace that of the environment's URL"
 done
+apply --env staging --url amqp://u@localhost:8 shared.ini
+like "$status $err" "^2 .*names vhost 'shop', but .* is 'live'" 'nor for a URL without a vhost'
 apply --env root shared.ini
 chooses "localhost:5 vhost 'live'" 'unless that is the default one'
 sed -i '/shop$/a vhost = shop' shared.ini
@@ -101,8 +100,8 @@ api() {
 own=http://localhost:5
 printf '%s\n' '[broker:a]' 'url = amqp://u@localhost:4' "management_url = $own" >api.ini
 LILYQ_MANAGEMENT_URL=http://localhost:6 api $own 'an environment keeps its API' --env a
-RABBITMQ_URL=amqp://u@localhost:4 api $own 'also beside a variable that agrees' --env a
-AMQP_URL=amqp://app@127.0.0.1:4/%2f api $own 'in another spelling' --env a
+RABBITMQ_URL=amqp://u@localhost:4 api $own "also beside an application's variable" --env a
+AMQP_URL=amqp://app@localhost:7 api $own 'even for another broker' --env a
 LILYQ_URL=amqp://u@localhost:4 api $own 'beside an equal LILYQ_URL' --env a
 api $own 'and an equal --url' --env a --url amqp://u@localhost:4
 api '' 'but not for another broker' --env a --url amqp://u@localhost:7

@@ -283,17 +283,20 @@ rm lilyq.ini
 
 consumer "${login[@]}"
 for name in RABBITMQ_URL AMQP_URL; do
-    chooses "$name chooses broker localhost:5, and overrides localhost:4 of lily.toml:2" \
-        "$name is named if it leads elsewhere" "$name=amqp://localhost:5"
+    chooses "localhost:4 vhost '/' as u" "lily.toml outranks $name" "$name=amqp://localhost:5/v"
+    is "$(export "$name=amqp://localhost:5/v" && vhost)" / 'also for a plan'
 done
-for variable in AMQP_URL=amqp://127.0.0.1:4 LILYQ_URL=amqp://localhost:5; do
-    run env "$variable" "$lilyq" apply --policies
-    hasnt "$err" 'chooses broker' "$variable is not"
-done
+chooses "localhost:5 vhost 'v' as guest" 'but not LILYQ_URL' LILYQ_URL=amqp://localhost:5/v
+consumer 'vhost = "shop"'
+chooses "localhost:5 vhost 'shop'" 'a variable gives the broker for a vhost' AMQP_URL=amqp://localhost:5
+chooses "AMQP_URL names vhost 'v', but the files name 'shop'" 'but no other vhost' \
+    AMQP_URL=amqp://localhost:5/v
 consumer "connection_string = '\${secret:mq}'"
-chooses 'and overrides lily.toml:2' 'a secret may be another broker' AMQP_URL=amqp://localhost:5/v
-printf '[broker]\nurl = amqp://localhost:6\n' >lilyq.ini
-chooses 'overrides localhost:6 of lilyq.ini:2' '[broker] comes first' AMQP_URL=amqp://localhost:5/v
+chooses "of the application: use '--url' or LILYQ_URL" 'a secret may be another broker' \
+    AMQP_URL=amqp://localhost:5/v
+chooses "localhost:5 vhost 'v'" 'the advice works' LILYQ_URL=amqp://localhost:5/v
+printf '[broker]\nurl = amqp://localhost:6/six\n' >lilyq.ini
+chooses "localhost:6 vhost 'six'" '[broker] comes first' AMQP_URL=amqp://localhost:5/v
 
 # --- routes that Lily refuses -------------------------------------------------------
 

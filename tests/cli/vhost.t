@@ -51,16 +51,29 @@ broker 'url = amqp://127.0.0.1:4/%2Fshop'
 all 'it is that of the URL in [broker]' /shop broker.ini
 all 'an option wins over it' orders broker.ini --vhost orders
 AMQP_URL=amqp://127.0.0.1:4/three \
-    all 'it is that of a URL in the environment' three broker.ini
+    all "and it wins over an application's URL" /shop broker.ini
+AMQP_URL=amqp://127.0.0.1:4/three \
+    all 'which counts if the file names none' three plain.ini
 LILYQ_URL=amqp://127.0.0.1:4/one AMQP_URL=amqp://127.0.0.1:4/three \
-    all 'and of the first of these' one broker.ini
-LILYQ_URL=amqp://127.0.0.1:4 \
-    all "it is '/' where that URL has none" / broker.ini
+    all 'LILYQ_URL wins over both' one broker.ini
+LILYQ_URL=amqp://127.0.0.1:5 \
+    all 'unless it has none' /shop broker.ini
+LILYQ_URL=amqp://127.0.0.1:5 \
+    all "it is '/' if the file has none either" / plain.ini
 broker 'url = amqp://127.0.0.1:4/four' 'vhost = five'
 all '[broker] has one that wins over its URL' five broker.ini
 LILYQ_URL=amqp://127.0.0.1:4/one \
     all 'but not over a URL in the environment' one broker.ini
+LILYQ_URL=amqp://127.0.0.1:5 \
+    all 'unless that has none' five broker.ini
 broker 'vhost = five'
+for name in LILYQ_URL RABBITMQ_URL AMQP_URL; do
+    export "$name=amqp://127.0.0.1:4,amqp://127.0.0.1:5?heartbeat=5"
+    all "[broker] has one for $name" five broker.ini
+    unset "$name"
+done
+AMQP_URL=amqp://127.0.0.1:4/three run "$lilyq" policies broker.ini
+like "$status $err" "^0 lilyq: vhost 'five'" "output is for it, whatever an application's URL names"
 all '[broker] has one for the default URL' five broker.ini
 broker 'url = amqp://127.0.0.1:4/a,amqp://127.0.0.1:5/a'
 all 'several URLs name the same one' a broker.ini

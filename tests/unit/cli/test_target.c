@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 /* A letter for each enum target_source. */
-static const char letters[] = "-ovasl";
+static const char letters[] = "-ovsla";
 
 static void give(struct target_sources *sources, const char *holders,
                  enum target_part part)
@@ -21,8 +21,8 @@ static void give(struct target_sources *sources, const char *holders,
     }
 }
 
-/* Facts: e(nvironment), b or l (the match), p(assword), s(plit), w(rite to
- * an environment that has only an API). */
+/* Facts: e(nvironment), the section's l(ogin), s(plit), w(rite to an
+ * environment that has only an API). */
 static const struct {
     const char *urls;
     const char *apis;
@@ -34,11 +34,11 @@ static const struct {
     {"ovasl", "ovs", "", "oo", "00110"}, {"os", "vs", "e", "o-", "00000"},
     {"os", "vs", "el", "os", "11110"},   {"os", "s", "l", "o-", "00000"},
     {"vasl", "vs", "e", "vv", "11310"},  {"vs", "vs", "el", "vv", "11310"},
-    {"vs", "s", "el", "vs", "11110"},    {"vs", "s", "eb", "v-", "00000"},
-    {"v", "o", "", "vo", "23330"},       {"asl", "s", "", "a-", "00000"},
-    {"as", "s", "b", "a-", "00000"},     {"as", "s", "l", "as", "11110"},
-    {"as", "vs", "eb", "as", "11110"},   {"as", "vs", "ebp", "ss", "11110"},
-    {"a", "s", "eb", "as", "53330"},     {"a", "v", "", "av", "53330"},
+    {"vs", "s", "el", "vs", "11110"},    {"vs", "s", "e", "v-", "00000"},
+    {"v", "o", "", "vo", "23330"},       {"sla", "s", "", "ss", "11110"},
+    {"sa", "vs", "e", "ss", "11110"},    {"la", "", "", "l-", "00000"},
+    {"a", "s", "", "as", "53330"},       {"a", "vs", "", "av", "53330"},
+    {"a", "vs", "e", "as", "53330"},     {"a", "v", "", "av", "53330"},
     {"sl", "vs", "e", "ss", "11110"},    {"s", "vs", "", "sv", "53330"},
     {"s", "v", "e", "sv", "53330"},      {"s", "s", "es", "ss", "53330"},
     {"l", "s", "", "ls", "53330"},       {"l", "v", "", "lv", "53330"},
@@ -52,9 +52,8 @@ static void chooses_as_the_table_says(void **state)
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); ++i) {
         const char *const facts = cases[i].facts;
         struct target_sources sources = {
-            .match = strchr(facts, 'b') ? MATCH_BROKER : MATCH_NONE,
+            .same_login = strchr(facts, 'l') != NULL,
             .names_environment = strchr(facts, 'e') != NULL,
-            .section_can_log_in = strchr(facts, 'p') != NULL,
             .section_is_split = strchr(facts, 's') != NULL,
             .api_must_agree = strchr(facts, 'w') != NULL};
         static const enum target_use uses[] = {
@@ -62,7 +61,6 @@ static void chooses_as_the_table_says(void **state)
         struct target_choice choice;
         char checks[] = ".....";
 
-        sources.match = strchr(facts, 'l') ? MATCH_LOGIN : sources.match;
         give(&sources, cases[i].urls, PART_URL);
         give(&sources, cases[i].apis, PART_MANAGEMENT);
         choice = target_choose(&sources);
@@ -88,7 +86,7 @@ static void names_what_a_variable_takes_from_an_environment(void **state)
         {"vs", "ovs", "o", PART_URL},
         {"vs", "vs", "", PART_URL | PART_MANAGEMENT},
         {"v", "vs", "", PART_MANAGEMENT},
-        {"a", "vs", "", PART_MANAGEMENT},
+        {"a", "vs", "", 0},
         {"v", "v", "", 0},
         {"s", "v", "s", 0},
         {"s", "vs", "", 0},
@@ -114,14 +112,22 @@ static void names_what_a_variable_takes_from_an_environment(void **state)
 static void check_parts(const struct target_sources *sources,
                         const struct target_choice *choice)
 {
+    static const enum target_part parts[] = {PART_URL, PART_MANAGEMENT,
+                                             PART_USERNAME, PART_PASSWORD};
     const enum target_source chosen[] = {choice->url, choice->management,
-                                         choice->vhost, choice->username,
-                                         choice->password};
-    const bool elsewhere =
-        choice->url >= SOURCE_OPTION && choice->url <= SOURCE_APPLICATION;
+                                         choice->username, choice->password};
+    const bool is_application = choice->url == SOURCE_APPLICATION;
+    const bool elsewhere = is_application || choice->url == SOURCE_OPTION ||
+                           choice->url == SOURCE_VARIABLE;
 
-    for (unsigned i = 0; i < 5; ++i) {
-        const enum target_part part = (enum target_part)(1U << i);
+    /* an application's variable replaces no broker of a file */
+    assert_false(is_application && (has(sources, SOURCE_SECTION, PART_URL) ||
+                                    has(sources, SOURCE_LILY, PART_URL)));
+    for (unsigned i = 0; i < 4; ++i) {
+        const enum target_part part = parts[i];
+        /* check_api() demands the check for one broker in its place */
+        const bool may_cross =
+            part == PART_MANAGEMENT && (is_application || sources->same_login);
 
         /* a part comes from a source that has it, and an option wins */
         assert_true(chosen[i] == SOURCE_NONE || has(sources, chosen[i], part));
@@ -129,8 +135,7 @@ static void check_parts(const struct target_sources *sources,
                          has(sources, SOURCE_OPTION, part));
         /* nothing of the section goes to another broker, or is lost for its own
          */
-        assert_false(elsewhere && sources->match == MATCH_NONE &&
-                     chosen[i] == SOURCE_SECTION);
+        assert_false(elsewhere && !may_cross && chosen[i] == SOURCE_SECTION);
         assert_false(!elsewhere && has(sources, SOURCE_SECTION, part) &&
                      chosen[i] == SOURCE_NONE);
     }
@@ -142,10 +147,13 @@ static void check_api(const struct target_sources *sources,
     const bool in_section = has(sources, SOURCE_SECTION, PART_MANAGEMENT);
     const bool has_both =
         choice->url != SOURCE_NONE && choice->management != SOURCE_NONE;
-    const bool agree =
-        choice->management == SOURCE_SECTION && sources->match != MATCH_NONE;
+    const bool agree = choice->management == SOURCE_SECTION &&
+                       sources->same_login && choice->url != SOURCE_APPLICATION;
 
-    if (in_section && sources->match == MATCH_LOGIN &&
+    if (in_section && choice->url == SOURCE_APPLICATION) {
+        assert_int_not_equal(choice->management, SOURCE_NONE);
+    }
+    if (in_section && sources->same_login &&
         (choice->url != SOURCE_OPTION || sources->names_environment)) {
         assert_int_not_equal(choice->management, SOURCE_NONE);
     }
@@ -170,15 +178,14 @@ static void check_api(const struct target_sources *sources,
 static void keeps_the_rules_in_every_combination(void **state)
 {
     (void)state;
-    for (unsigned n = 0; n < 3U << 20; ++n) {
+    for (unsigned n = 0; n < 1U << 20; ++n) {
         const struct target_sources sources = {
             .parts = {0, n & 31,
                       n >> 5 & (PART_URL | PART_MANAGEMENT | PART_PASSWORD),
-                      n >> 10 & 1, n >> 11 & 31, n >> 16 & 1},
+                      n >> 10 & 31, n >> 15 & 1, n >> 16 & 1},
             .names_environment = n >> 17 & 1,
-            .section_can_log_in = n >> 18 & 1,
-            .section_is_split = n >> 19 & 1,
-            .match = (enum target_match)(n >> 20)};
+            .same_login = n >> 18 & 1,
+            .section_is_split = n >> 19 & 1};
 
         /* no variable names a vhost or a user */
         if ((n >> 5 & (PART_VHOST | PART_USERNAME)) == 0) {
