@@ -1062,23 +1062,39 @@ static enum exit_code set_check(const struct search *search,
 }
 
 /*
- * Whether a password would go to an application's URL, although the section
- * shows that it is meant for another user or host.
+ * Refuses an application's URL that the section gives reason to doubt, if the
+ * check for one broker would come too late for a password, or not at all.
  */
-static bool misdirects_password(const struct search *search,
-                                const struct lilyq_target *target)
+static enum exit_code check_application(const struct search *search,
+                                        const struct lilyq_target *target)
 {
-    if (search->choice.url != SOURCE_APPLICATION || !search->found->password) {
-        return false;
+    const struct invocation *const invocation = search->invocation;
+    const bool has_api = search->choice.management == SOURCE_SECTION;
+
+    if (search->choice.url != SOURCE_APPLICATION) {
+        return EXIT_DONE;
+    }
+    if (has_api && option_named(invocation, "no-preflight")) {
+        return command_refuse(invocation,
+                              "'--no-preflight' does not check %s against %s: "
+                              "name the broker with " BROKER_SOURCES,
+                              search->source, search->management_source);
+    }
+    if (!search->found->password) {
+        return EXIT_DONE;
     }
     const char *const user =
         peek(search, &username_option, &search->file_username);
 
-    if (user && !lq_str_equal_or_null(user, target->username)) {
-        return true;
+    if ((user && !lq_str_equal_or_null(user, target->username)) ||
+        (has_api && !address_shares_host(invocation->arena, target))) {
+        return command_refuse(
+            invocation,
+            "%s leads to %s, but [broker] names another host or user, so the "
+            "password was not sent: name the broker with " BROKER_SOURCES,
+            search->source, target->addresses);
     }
-    return search->choice.management == SOURCE_SECTION &&
-           !address_shares_host(search->invocation->arena, target);
+    return EXIT_DONE;
 }
 
 /* Finds where the settings lead, says so, and asks for a missing password. */
@@ -1091,9 +1107,12 @@ static enum exit_code settle(const struct search *search, struct target *out)
     const bool is_preview = option_named(invocation, "preview") != NULL;
     const char *others = " or " PASSWORD_VARIABLE;
     struct lilyq_target target;
-    const enum exit_code code = input_conclude(
+    enum exit_code code = input_conclude(
         invocation, lilyq_resolve(invocation->run, found, &target));
 
+    if (code == EXIT_DONE) {
+        code = check_application(search, &target);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
@@ -1107,13 +1126,6 @@ static enum exit_code settle(const struct search *search, struct target *out)
                        "%s: the URL ends in '/', which means vhost '': leave "
                        "the '/' out for vhost '/'",
                        search->source);
-    }
-    if (misdirects_password(search, &target)) {
-        return command_refuse(
-            invocation,
-            "%s leads to %s %s, but [broker] names another host or user, so "
-            "the password was not sent: name the broker with " BROKER_SOURCES,
-            search->source, out->addresses, out->login);
     }
     consumer_compare_vhost(invocation, target.vhost);
     report_detail(invocation, "broker from %s: %s %s", search->source,

@@ -109,6 +109,9 @@ broker "management_url = http://$other"
 sends "uses the application's own login" -v
 has "$err" "management API from $(in_broker management_url)" "and the file's management API"
 has "$err" 'LILYQ_PASSWORD does not apply to the URL of AMQP_URL' 'but not LILYQ_PASSWORD'
+refuses "writes nothing that the file's management API has not checked" \
+    "lilyq: '--no-preflight' does not check AMQP_URL against $(in_broker management_url): $name_it" \
+    -q --no-preflight broker.ini
 sends 'another user needs it' --username deployer
 hasnt "$err" 'LILYQ_PASSWORD does not apply' 'and gets it'
 AMQP_URL=amqp://app@$closed
