@@ -6,7 +6,6 @@
 #include "core/base/text.h"
 #include "definitions.h"
 #include "input.h"
-#include "policy.h"
 #include "secret.h"
 #include "target.h"
 
@@ -1039,7 +1038,7 @@ static enum target_use use_of(const struct search *search)
     return use == USE_DECLARE &&
                    (info_count(invocation, LILYQ_INFO_DEFINED_POLICY_COUNT) >
                         0 ||
-                    policy_is_wanted(invocation))
+                    invocation->has_policies)
                ? USE_POLICIES
                : use;
 }

@@ -258,11 +258,6 @@ enum exit_code policy_options_settle(struct invocation *invocation,
                : code;
 }
 
-bool policy_is_wanted(struct invocation *invocation)
-{
-    return invocation->has_policies;
-}
-
 bool policy_options_tell(const struct invocation *invocation,
                          const struct lilyq_policy_options *options,
                          const char *broker_version)

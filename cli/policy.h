@@ -25,9 +25,6 @@ extern const struct option_row *const broker_version_options[];
 enum exit_code policy_options_read(const struct invocation *invocation,
                                    struct lilyq_policy_options *out);
 
-/* Whether policy_options_settle() has given the run policies. */
-bool policy_is_wanted(struct invocation *invocation);
-
 /* Takes from [broker] what no option has set. Reports what is wrong. */
 enum exit_code policy_options_complete(struct invocation *invocation,
                                        struct lilyq_policy_options *options);
