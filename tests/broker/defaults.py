@@ -1,0 +1,331 @@
+"""The commands without any option. Start this program through defaults.t."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+
+from harness import broker, migrations
+from harness.fixture import entry, publish, run_cases
+from harness.program import DRIFT, FAILED, REFUSED, Result
+
+INVALID = 2
+RESTART = "lose messages that fall due during a restart"
+NO_POLICIES = "[broker]\npolicies = no\n"
+
+
+def quorum(name="jobs", **keys):
+    return entry(name, queue_type="quorum", retry_attempts=1, **keys)
+
+
+class Team:
+    """A directory in which lilyq gets only the given arguments, and its broker from variables."""
+
+    def __init__(self, test, name="shop", text=None):
+        self.vhost = test.vhost
+        self.directory = test.file.parent / name
+        self.directory.mkdir()
+        self.file = self.directory / "lilyq.ini"
+        self.user = broker.setting("USER")
+        self.has_api = True
+        if text:
+            self.file.write_text(text)
+
+    def run(self, *arguments, status=0):
+        """Run a command, and check its exit status. Its messages are joined into one line."""
+        address = f"{broker.HOST}:{broker.setting('PORT')}"
+        environment = {**os.environ, "LILYQ_PASSWORD": broker.setting("PASSWORD"),
+                       "LILYQ_URL": f"amqp://{self.user}@{address}/{self.vhost.name}"}
+        if self.has_api:
+            environment["LILYQ_MANAGEMENT_URL"] = (
+                f"http://{broker.HOST}:{broker.setting('API_PORT')}")
+        done = subprocess.run(
+            [os.environ["LILYQ"], *arguments], cwd=self.directory, env=environment,
+            stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8",
+            timeout=broker.PATIENCE, check=False)
+        result = Result(arguments, done.returncode, done.stdout, done.stderr)
+        assert result.status == status, f"{result}\n{result.stdout}"
+        return result
+
+    def init(self):
+        self.file.write_text(self.run("init").stdout)
+
+    def edit(self, pattern, replacement):
+        text, count = re.subn(pattern, replacement, self.file.read_text())
+        assert count, pattern
+        self.file.write_text(text)
+
+    def deploy(self):
+        """Run the three commands of a pipeline; return the result of apply."""
+        results = [self.run(command) for command in ("plan", "apply", "diff")]
+        for result in results:
+            assert "warning" not in result.stderr, result
+        return results[1]
+
+    def refusal(self, status):
+        """Return what apply says, which like its dry run must leave the vhost as it is."""
+        before = self.vhost.topology()
+        self.run("apply", "--dry-run", status=status)
+        result = self.run("apply", status=status)
+        assert self.vhost.topology() == before, result
+        return " ".join(f"{result.stdout} {result.stderr}".split())
+
+
+def policies(test):
+    return test.vhost.topology().policies
+
+
+def assert_protected(test, queue, prefix="lilyq"):
+    """Check that lilyq's policies come into force for an entry's main queue and DLQ."""
+    wanted = {queue: f"{prefix}-at-least-once"}
+    if broker.version() >= (4, 0):
+        wanted[f"{queue}.dlq.v2"] = f"{prefix}-dlq"
+    assert set(wanted.values()) <= set(policies(test)), policies(test)
+    broker.wait_until(lambda: wanted.items() <= {
+        each["name"]: each.get("policy") for each in test.vhost.totals()}.items(),
+        "the policies are in force")
+
+
+def two_teams_start_with_init(test):
+    shop, mail = Team(test), Team(test, "mail")
+    shop.init()
+    mail.init()
+    mail.edit("orders", "letters")
+    for team in shop, mail:
+        result = team.deploy()
+        assert re.fullmatch(r"lilyq: applied to [^\n]*\n", result.stderr), result
+        assert "created" in result.stdout, result.stdout
+    assert_protected(test, "orders.created", "lilyq-shop")
+    assert_protected(test, "letters.created", "lilyq-mail")
+    before = test.vhost.topology()
+    for team in shop, mail:
+        team.deploy()
+        team.run("sync")
+    assert test.vhost.topology() == before
+
+
+def a_bare_lily_toml_gets_the_policies(test):
+    team = Team(test)
+    keys = re.findall(r"(\S+) = (\S+)", quorum().replace("1GiB", str(2**30)))
+    (team.directory / "lily.toml").write_text(
+        '[[rabbitmq.topology.queues]]\nname = "jobs"\n' + "".join(
+            f"{key} = {value if value.isdigit() else json.dumps(value)}\n" for key, value in keys))
+    team.deploy()
+    assert_protected(test, "jobs")
+
+
+def refusal_without_the_api(test):
+    team = Team(test)
+    team.init()
+    team.has_api = False
+    said = team.refusal(INVALID)
+    assert "--no-policies" not in said, said
+    return team, said
+
+
+def without_the_api_its_url_helps(test):
+    team, said = refusal_without_the_api(test)
+    assert "'management_url' in [broker]" in said, said
+    team.edit(";url = .*", f"url = amqp://{team.user}@{broker.HOST}:{broker.setting('PORT')}"
+              f"/{test.vhost.name}")
+    team.edit(";management_url = .*",
+              f"management_url = http://{broker.HOST}:{broker.setting('API_PORT')}")
+    team.deploy()
+    assert_protected(test, "orders.created", "lilyq-shop")
+
+
+def without_the_api_classic_queues_without_bounds_help(test):
+    team, said = refusal_without_the_api(test)
+    bound = re.search(r"queue_type to classic, and each retention key to (\d+)", said)
+    assert bound, said
+    team.edit("= quorum", "= classic")
+    team.edit(r"(retention\.\w+ = ).*", rf"\g<1>{bound[1]}")
+    assert not team.run("plan").stderr
+    team.run("apply")
+    team.run("diff", "--fail-on", gap_accepted_by(team))
+    assert "orders.created" in test.vhost.topology().queues
+    assert not policies(test)
+
+
+def without_the_tag_that_tag_helps(test):
+    team = Team(test)
+    team.init()
+    team.user = f"{test.vhost.name}-deployer"
+    test.vhost.put_user(team.user, broker.setting("PASSWORD"), "management")
+    broker.api("PUT", f"permissions/{test.vhost.name}/{team.user}",
+               dict.fromkeys(("configure", "write", "read"), ".*"))
+    said = team.refusal(FAILED)
+    assert "policymaker" in said, said
+    test.vhost.put_user(team.user, broker.setting("PASSWORD"), "policymaker")
+    team.deploy()
+    assert_protected(test, "orders.created", "lilyq-shop")
+
+
+def beside_a_policy_in_the_way_helps(test, remedy):
+    team = Team(test)
+    team.init()
+    test.set_policy(".*", {"max-length": 10**6})
+    said = team.refusal(REFUSED)
+    assert "'theirs'" in said, said
+    assert remedy in said, said
+    if remedy == "policy_priority":
+        team.edit(r"\Z", "policy_priority = 1\n")
+    else:
+        test.set_policy(r"^(?!orders\.)", {"max-length": 10**6})
+    for command in "apply", "diff":
+        team.run(command)
+    assert_protected(test, "orders.created", "lilyq-shop")
+    assert "theirs" in policies(test)
+
+
+def a_second_team_with_the_default_names_sets_its_own(test):
+    shop, mail = Team(test, text=quorum()), Team(test, "mail", quorum("mail"))
+    shop.deploy()
+    said = mail.refusal(REFUSED)
+    assert "set 'policy_name' in [broker]" in said, said
+    mail.edit(r"\Z", "[broker]\npolicy_name = mail\n")
+    mail.deploy()
+    shop.run("diff")
+    assert_protected(test, "jobs")
+    assert_protected(test, "mail", "lilyq-mail")
+
+
+def set_printed_policies(test, team):
+    for each in json.loads(team.run("policies").stdout)["policies"]:
+        broker.api("PUT", f"policies/{test.vhost.name}/{each['name']}", each)
+
+
+def policies_no_warns_until_an_administrator_sets_them(test):
+    team = Team(test, text=NO_POLICIES + quorum())
+    commands = "apply", "sync", "migrate", "diff"
+    for command in commands:
+        result = team.run(command)
+        assert RESTART in " ".join(result.stderr.split()), result
+    assert not policies(test)
+    set_printed_policies(test, team)
+    for command in commands:
+        result = team.run(command)
+        assert "warning" not in result.stderr, result
+
+
+def imported_definitions_are_in_sync_and_keep_dead_letters(test):
+    team = Team(test, text=quorum())
+    broker.api("POST", f"definitions/{test.vhost.name}",
+               json.loads(team.run("plan", "-o", "definitions").stdout))
+    before = test.vhost.topology()
+    assert before.policies["lilyq-dlq"][1] == {"delivery-limit": 65535}, before
+    assert_protected(test, "jobs")
+    for command in "diff", "apply", "sync":
+        team.run(command)
+        assert test.vhost.topology() == before, command
+    channel, dlq = test.vhost.channel, "jobs.dlq.v2"
+    publish(channel, 1, "", dlq)
+    for look in range(25):
+        broker.wait_until(lambda: test.vhost.ready(dlq) == 1, f"look {look} has left the letter")
+        # The end of a channel counts as a failed delivery on every version.
+        reader = channel.connection.channel()
+        assert reader.basic_get(dlq)[0], look
+        reader.close()
+    broker.wait_until(lambda: test.vhost.ready(dlq) == 1, "the last look has left the letter")
+    assert test.take(dlq) == [1]
+
+
+def an_entry_leaves_a_file_without_an_owner(test):
+    team = Team(test, text=quorum() + quorum("mail"))
+    team.deploy()
+    team.file.rename(team.directory / "old.ini")
+    team.file.write_text(quorum())
+    team.run("apply")
+    assert_protected(test, "mail")
+    team.run("sync", "--yes", "--against", "old.ini")
+    assert not any("mail" in name for name in test.vhost.topology().queues)
+    team.run("diff")
+    assert_protected(test, "jobs")
+
+
+def the_last_quorum_entry_takes_its_policies_along(test):
+    team = Team(test, text="[broker]\nowner = shop\n" + quorum())
+    team.deploy()
+    test.fill(range(3))
+    team.edit("= quorum", "= classic")
+    team.run("sync", "--yes")
+    assert not policies(test), policies(test)
+    team.run("diff")
+    assert test.take() == [0, 1, 2]
+
+
+def a_differing_policy_of_definitions_changes_only_on_request(test):
+    team = Team(test, text=quorum())
+    files = "lilyq.ini", "more.json"
+
+    def define(limit):
+        (team.directory / "more.json").write_text(json.dumps({
+            "queues": [migrations.queue("audit")],
+            "policies": [migrations.policy("cap", "^audit$", max_length=limit)]}))
+
+    define(10)
+    team.run("apply", *files)
+    assert_protected(test, "jobs")
+    define(20)
+    team.run("apply", *files, status=REFUSED)
+    assert policies(test)["cap"][1] == {"max-length": 10}
+    team.run("apply", "--policies", *files)
+    assert policies(test)["cap"][1] == {"max-length": 20}
+
+
+def gap_accepted_by(team, *options):
+    """Return the value of --fail-on that a diff over AMQP names."""
+    result = team.run("diff", *options, status=DRIFT)
+    found = re.search(r"bindings not compared: .*'--management-url'.*'--definitions'"
+                      r".*'--fail-on ([a-z,]+)'", " ".join(result.stderr.split()))
+    assert found, result
+    return found[1]
+
+
+def diff_over_amqp_names_its_gap(test, *options):
+    team = Team(test, text=quorum())
+    team.deploy()
+    team.has_api = False
+    accepted = "--fail-on", gap_accepted_by(team, *options)
+    team.run("diff", *options, *accepted)
+    test.vhost.channel.queue_delete("jobs.dlq.v2")
+    team.run("diff", *options, *accepted, status=DRIFT)
+
+
+def saved_steps_keep_the_choice_of_their_dry_run(test, command, *options):
+    team = Team(test, text=quorum())
+    team.run("apply", *options)
+    test.fill(range(3))
+    team.file.write_text(quorum(limit=2000))
+    steps = json.loads(team.run(command, "-n", "-o", "json", *options, status=DRIFT).stdout)
+    # Earlier releases save neither.
+    steps["options"].pop("no-policies", None)
+    assert steps["options"].get("policies", False) == (not options), steps["options"]
+    (team.directory / "steps.json").write_text(json.dumps(steps))
+    team.run(command, "--steps", "steps.json")
+    assert test.vhost.topology().queues["jobs"]["x-max-length"] == 2000
+    assert bool(policies(test)) == (not options), policies(test)
+    assert test.take() == [0, 1, 2]
+
+
+CASES = [
+    (two_teams_start_with_init,),
+    *[(a_bare_lily_toml_gets_the_policies,)] * (os.environ.get("TOML") != "no"),
+    (without_the_api_its_url_helps,),
+    (without_the_api_classic_queues_without_bounds_help,),
+    (without_the_tag_that_tag_helps,),
+    *((beside_a_policy_in_the_way_helps, remedy) for remedy in ("policy_priority", "exclude")),
+    (a_second_team_with_the_default_names_sets_its_own,),
+    (policies_no_warns_until_an_administrator_sets_them,),
+    (imported_definitions_are_in_sync_and_keep_dead_letters,),
+    (an_entry_leaves_a_file_without_an_owner,),
+    (the_last_quorum_entry_takes_its_policies_along,),
+    (a_differing_policy_of_definitions_changes_only_on_request,),
+    *((diff_over_amqp_names_its_gap, *options) for options in ([], ["-q"], ["--passive-only"])),
+    *((saved_steps_keep_the_choice_of_their_dry_run, command, *options)
+      for command in ("sync", "migrate") for options in ([], ["--no-policies"])),
+]
+
+if __name__ == "__main__":
+    sys.exit(run_cases(CASES, at_once=4))
