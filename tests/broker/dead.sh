@@ -27,7 +27,7 @@ begin() {
         '{"pattern":"dlq","apply-to":"queues","definition":{"delivery-limit":-1}}'
     apply -q --no-policies
     exits 0 "$type: all is declared"
-    "$lilyq" plan -q --fail-on never >plan.json
+    print_plan >plan.json
 }
 
 framework() {

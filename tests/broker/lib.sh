@@ -19,9 +19,11 @@
 #                         of $vhost, and fails after $patience
 #   declare_queue NAME JSON, declare_exchange NAME JSON
 #   definitions FILE      what $vhost holds, in an order that never changes
+#   print_plan ARGUMENT...  runs lilyq plan, whatever lint finds
 #   planned FILE CONFIG   the same, as `lilyq plan` has it
 #   queue NAME [LINE...]  prints an entry of lilyq.ini
 #   apply [ARGUMENT...]   runs lilyq apply --url $url
+#   $accept_gap           the option with which a diff over AMQP can exit with 0
 #   at_least VERSION      whether the broker, a $release, is that one or newer
 #   peer MODE             starts peer.py; sets $peer_port
 #   rude STEP:FAULT...    starts rude.py; sets $peer_port
@@ -37,6 +39,7 @@ here=$root/tests/broker
 . "$here/node.sh"
 
 user_password=u5er-secret
+accept_gap=--fail-on=missing,different,unexpected,shadowed
 
 node_installed || skip_all 'rabbitmq-server is not installed'
 if [[ -n ${cluster_size:-} ]]; then
@@ -174,8 +177,12 @@ definitions() {
     api GET "definitions/$vhost" | in_order >"$1"
 }
 
+print_plan() {
+    "$lilyq" plan -q --fail-on never "$@"
+}
+
 planned() {
-    "$lilyq" plan -q --fail-on never -o definitions "${@:2}" | in_order >"$1"
+    print_plan -o definitions "${@:2}" | in_order >"$1"
 }
 
 queue() {

@@ -39,7 +39,7 @@ start() {
     local -r verb=$1
     local arguments=(handled)
     [[ $verb == consume ]] || arguments=("$3" $((sent + 1)))
-    "$lilyq" plan -q --fail-on never "$2" >"$verb.json"
+    print_plan "$2" >"$verb.json"
     rm -f "$verb.out"
     "${talk[@]}" "$verb" "$verb.json" orders "${arguments[@]}" \
         >"$verb.out" 2>"$verb.err" &
