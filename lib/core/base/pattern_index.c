@@ -10,8 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* So few patterns are matched faster than they are looked up. */
+/* So few and so short patterns are matched faster than they are looked up. */
 #define UNINDEXED_MAX 32
+#define UNINDEXED_BYTES 256
 #define LITERAL_MAX 64 /* bytes; longer ones are cut in pieces */
 #define DEPTH_MAX 16   /* of groups */
 
@@ -52,7 +53,7 @@ struct required_literal {
 struct literal_set {
     struct required_literal *first;
     struct required_literal *last;
-    size_t load;     /* patterns that are filed under them already */
+    size_t load;     /* the most patterns that are filed under one of them */
     size_t shortest; /* bytes */
 };
 
@@ -258,7 +259,7 @@ static struct literal_set read_alternatives(struct pattern_reader *reader)
         }
         all.last->next = next.first;
         all.last = next.last;
-        all.load += next.load;
+        all.load = next.load > all.load ? next.load : all.load;
         all.shortest = lq_min_size(next.shortest, all.shortest);
     }
     return all;
@@ -304,7 +305,8 @@ void lq_pattern_index_add(struct lq_pattern_index *index, const char *pattern)
     struct pattern_reader reader = {.index = index, .at = pattern};
     const struct required_literal *literal = NULL;
 
-    if (pattern && index->capacity > UNINDEXED_MAX) {
+    if (pattern && (index->capacity > UNINDEXED_MAX ||
+                    strlen(pattern) > UNINDEXED_BYTES)) {
         literal = read_alternatives(&reader).first;
         literal = reader.failed || *reader.at ? NULL : literal;
     }
