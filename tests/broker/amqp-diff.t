@@ -38,6 +38,8 @@ valid() {
 }
 
 limits="lilyq: AMQP shows no bindings or policies; '--management-url' checks them too"
+gap="lilyq: 4 bindings not compared: give the management API's URL with '--management-url' or an \
+export with '--definitions', or accept the gap with '${accept_gap/=/ }'"
 
 # --- nothing there ---------------------------------------------------------------
 
@@ -64,6 +66,10 @@ valid 'as its schema has it'
 
 apply -q lilyq.ini
 diff_amqp lilyq.ini
+exits 3 'bindings that were not compared fail the run'
+is "$out$err" "lilyq: in sync where verified: 127.0.0.1:$BROKER_PORT vhost '$vhost'
+$gap" 'with the ways to compare them, or to do without'
+diff_amqp "$accept_gap" lilyq.ini
 exits 0 'what is as planned is no drift'
 same before.json after.json 'and nothing is written'
 is "$out$err" "lilyq: in sync where verified: 127.0.0.1:$BROKER_PORT vhost '$vhost'
@@ -82,6 +88,8 @@ has "$(jq -r '.findings[].code' <<<"$out")" 'extras-unverified' \
 diff_amqp --fail-on unverified lilyq.ini
 exits 3 'which may count as drift'
 diff_amqp -q lilyq.ini
+is "$err" "$gap" '--quiet still says why the run fails'
+diff_amqp -q "$accept_gap" lilyq.ini
 is "$err" '' '--quiet is quiet'
 
 # --- an empty plan ------------------------------------------------------------------
@@ -226,6 +234,8 @@ like "$err" "queue 'q': user '$user' needs permission to configure queue 'q' in 
 has "$err" 'lilyq: nothing compared' 'and nothing is said of the rest'
 is "$out" '' 'nor printed'
 diff_at "$user_url" --passive-only lilyq.ini
+exits 3 '--passive-only compares no bindings either'
+diff_at "$user_url" --passive-only "$accept_gap" lilyq.ini
 exits 0 '--passive-only needs no such right, as it declares nothing'
 has "$out" '  ? 4 queues ' 'but knows of no arguments'
 has "$err" 'only existence was checked' 'as it says'

@@ -105,7 +105,7 @@ new_vhost
 }
 
 new_vhost
-"$lilyq" plan lilyq.ini >plan.json
+print_plan lilyq.ini >plan.json
 printf '[broker]\nconfirm = yes\n' | cat - lilyq.ini >asking.ini
 apply plan.json asking.ini
 exits 0 'applies a saved plan, which was reviewed'
@@ -127,18 +127,18 @@ name200=$(printf 'n%.0s' {1..170})é$(printf 'n%.0s' {1..3})
 
 new_vhost
 planned want.json kinds.ini
-apply kinds.ini
+apply --management-url "http://127.0.0.1:$BROKER_API_PORT" kinds.ini
 exits 0 'applies quorum queues, all flags, and names of any kind'
 definitions got.json
 same got.json want.json 'and they are there as planned'
-apply kinds.ini
+apply --no-policies kinds.ini
 exits 0 'applies them a second time'
 has "$err" ', new or not: ' 'with nothing to do'
 
 # --- a definitions file is as good as an apply -------------------------------
 
 new_vhost
-"$lilyq" plan -o definitions --vhost "$vhost" lilyq.ini >definitions.json
+print_plan -o definitions --vhost "$vhost" lilyq.ini >definitions.json
 ok 'the broker imports the planned definitions' \
     api POST "definitions/$vhost" "$(<definitions.json)"
 apply lilyq.ini

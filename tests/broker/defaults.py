@@ -19,6 +19,11 @@ def quorum(name="jobs", **keys):
     return entry(name, queue_type="quorum", retry_attempts=1, **keys)
 
 
+def assert_no_warning(result):
+    """A quorum queue has no statistics at first, which diff may say."""
+    assert not re.search("warning: (?!no statistics for quorum)", result.stderr), result
+
+
 class Team:
     """A directory in which lilyq gets only the given arguments, and its broker from variables."""
 
@@ -60,7 +65,7 @@ class Team:
         """Run the three commands of a pipeline; return the result of apply."""
         results = [self.run(command) for command in ("plan", "apply", "diff")]
         for result in results:
-            assert "warning" not in result.stderr, result
+            assert_no_warning(result)
         return results[1]
 
     def refusal(self, status):
@@ -101,7 +106,7 @@ def two_teams_start_with_init(test):
     before = test.vhost.topology()
     for team in shop, mail:
         team.deploy()
-        team.run("sync")
+        team.run("sync", "--yes")
     assert test.vhost.topology() == before
 
 
@@ -198,15 +203,14 @@ def set_printed_policies(test, team):
 
 def policies_no_warns_until_an_administrator_sets_them(test):
     team = Team(test, text=NO_POLICIES + quorum())
-    commands = "apply", "sync", "migrate", "diff"
+    commands = ["apply"], ["sync", "--yes"], ["migrate"], ["diff"]
     for command in commands:
-        result = team.run(command)
+        result = team.run(*command)
         assert RESTART in " ".join(result.stderr.split()), result
     assert not policies(test)
     set_printed_policies(test, team)
     for command in commands:
-        result = team.run(command)
-        assert "warning" not in result.stderr, result
+        assert_no_warning(team.run(*command))
 
 
 def imported_definitions_are_in_sync_and_keep_dead_letters(test):
@@ -216,8 +220,8 @@ def imported_definitions_are_in_sync_and_keep_dead_letters(test):
     before = test.vhost.topology()
     assert before.policies["lilyq-dlq"][1] == {"delivery-limit": 65535}, before
     assert_protected(test, "jobs")
-    for command in "diff", "apply", "sync":
-        team.run(command)
+    for command in ["diff"], ["apply"], ["sync", "--yes"]:
+        team.run(*command)
         assert test.vhost.topology() == before, command
     channel, dlq = test.vhost.channel, "jobs.dlq.v2"
     publish(channel, 1, "", dlq)

@@ -52,11 +52,13 @@ deploy() {
 
 # --- from nothing to all ------------------------------------------------------
 
+missing=20 # with a policy, and from 4.0 on another for the quorum DLQ
+! at_least 4.0 || missing=21
 new_vhost
 managed lilyq.ini
 exits 3 'all is missing in an empty virtual host: 3'
-is "$err" "lilyq: drift: 19 missing; compared with $management vhost '$vhost'; policies were not compared ('--policies')
-lilyq: to declare what is missing: lilyq apply --url $url --management-url $management lilyq.ini" \
+is "$err" "lilyq: drift: $missing missing; compared with $management vhost '$vhost'
+lilyq: to set the policies and declare what is missing: lilyq apply --url $url --management-url $management lilyq.ini" \
     'and counted, and the summary ends with the command that declares it'
 run sh -c "\"$lilyq\" -q ${err##*: lilyq }"
 exits 0 'which does so'
@@ -67,7 +69,7 @@ has "$err" "lilyq apply --url $url,$url --vhost / lilyq.ini" \
 finds 'what apply declared'
 managed lilyq.ini
 is "$out" '' 'then there is nothing to print'
-is "$(grep -v 'no statistics for quorum' <<<"$err")" "lilyq: in sync: $management vhost '$vhost' holds what is planned; policies were not compared ('--policies')" \
+is "$(grep -v 'no statistics for quorum' <<<"$err")" "lilyq: in sync: $management vhost '$vhost' holds what is planned" \
     'and it says so'
 managed -o json lilyq.ini
 is "$(jq -c '.source | [.kind, .name, .vhost]' <<<"$out")" \
@@ -84,7 +86,7 @@ ok 'the document is as its schema says' /usr/bin/python3 -m jsonschema \
 } >whole.ini
 compare whole.ini
 exits 0 '[broker] says where to look'
-is "$(grep -v 'no statistics for quorum' <<<"$err")" "lilyq: in sync: $management vhost '$vhost' holds what is planned; policies were not compared ('--policies')" \
+is "$(grep -v 'no statistics for quorum' <<<"$err")" "lilyq: in sync: $management vhost '$vhost' holds what is planned" \
     'and it looks there'
 LILYQ_URL=$url compare --management-url "$management" -v lilyq.ini
 exits 0 'and so does the environment'
@@ -108,7 +110,7 @@ is "$(jq -r .source.vhost <<<"$out")" "$vhost" 'and the document names the vhost
 compare --definitions all.json lilyq.ini
 exits 2 'in which a virtual host must be chosen'
 has "$err" 'all.json: document has several virtual hosts' 'as it says'
-apply -q lilyq.ini
+apply --management-url "$management" -q lilyq.ini
 exits 0 'apply declares what is missing'
 finds 'what apply completed'
 
@@ -117,7 +119,7 @@ finds 'what apply completed'
 # replaced QUEUE FILTER: declares it anew with this change
 replaced() {
     local definition
-    definition=$("$lilyq" plan -o definitions lilyq.ini |
+    definition=$(print_plan -o definitions lilyq.ini |
         jq -c --arg name "$1" ".queues[] | select(.name == \$name) | $2
             | del(.name, .vhost)")
     api DELETE "queues/$vhost/$(encoded "$1")"

@@ -1,7 +1,8 @@
 #!/bin/bash
 #
 # lilyq lint with a broker to look at: its version, policies and bindings, through
-# the management API and from what it exports. Nothing is written.
+# the management API and from what it exports. Nothing is written. With
+# --no-policies it judges the policies in force, not those that apply would set.
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
@@ -17,12 +18,12 @@ rule() {
 }
 
 managed() {
-    run "$lilyq" lint -o json --management-url "$management" --url "$url" "$@"
+    run "$lilyq" lint -o json --no-policies --management-url "$management" --url "$url" "$@"
 }
 
 exported() {
     api GET "definitions/$vhost" >exported.json
-    run "$lilyq" lint -o json --definitions exported.json "$@"
+    run "$lilyq" lint -o json --no-policies --definitions exported.json "$@"
 }
 
 # codes: of what was found last.
@@ -49,7 +50,7 @@ queue orders.created 'retry_attempts = 3' 'queue_type = quorum' \
 limits=''
 ! at_least 4.0 || limits='LQ016 '
 finds "${limits}LQ002${limits:+ LQ015}" 'what is not declared yet'
-apply -q lilyq.ini
+apply -q --no-policies lilyq.ini
 exits 0 'the topology is declared'
 finds "${limits}LQ002${limits:+ LQ015}" 'what has no policy'
 

@@ -1,8 +1,8 @@
 #!/bin/bash
 #
-# What becomes of the policies that `lilyq apply --policies` sets: diff --policies
-# finds what is gone, changed or in vain, apply --policies mends it, and lint
-# --policies says beforehand what a broker is like then.
+# What becomes of the policies that `lilyq apply` sets: diff finds what is gone,
+# changed or in vain, apply mends it, and lint says beforehand what a broker is
+# like then.
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
@@ -10,7 +10,7 @@ management=http://127.0.0.1:$BROKER_API_PORT
 queue k 'retry_attempts = 2' 'queue_type = quorum' \
     'max_message_size_bytes = 1000' >lilyq.ini
 queue c | sed 's/= orders/= classic/' >>lilyq.ini
-options=(--policies --dlq-retention 7d)
+options=(--dlq-retention 7d)
 
 harden() {
     apply --management-url "$management" "$@"
@@ -44,7 +44,7 @@ finds() {
 # mends NAME
 mends() {
     harden "${options[@]}" lilyq.ini
-    exits 0 "$1: apply --policies mends it"
+    exits 0 "$1: apply mends it"
     finds '' "$1: then it is in sync"
 }
 
@@ -59,10 +59,10 @@ rewrite() {
 }
 
 new_vhost
-harden lilyq.ini
+harden --no-policies lilyq.ini
 exits 0 'the topology is declared without policies'
-look lilyq.ini
-exits 0 'which is as planned as long as nobody asks for policies'
+look --no-policies lilyq.ini
+exits 0 'which is as planned for a run that leaves them out'
 has "$err" "; policies were not compared ('--policies')" 'which is told'
 finds 'own-policy-missing lilyq-at-least-once -
 own-policy-missing lilyq-dlq -
@@ -82,10 +82,10 @@ own-policy-different lilyq-dlq-classic priority' 'those that were changed'
 run "$lilyq" diff --management-url "$management" --url "$url" "${options[@]}" lilyq.ini
 has "$out" "  ~ policy 'lilyq-dlq': message-ttl is 5000, plan says 604800000 (7 d)
   ~ policy 'lilyq-dlq-classic': apply-to is 'all', plan says 'queues'" 'in words'
-like "$err" ': lilyq sync .*--policies' 'with what to do'
+like "$err" ': lilyq sync .*--dlq-retention 7d' 'with what to do'
 mends 'what was changed'
 
-look --policies lilyq.ini
+look lilyq.ini
 is "$(findings)" "$(at_least 4.0 && echo 'own-policy-different lilyq-dlq message-ttl' ||
     echo 'own-policy-orphaned lilyq-dlq -')
 own-policy-orphaned lilyq-dlq-classic -" 'options that they were not set with are drift'
@@ -106,14 +106,14 @@ lint() {
 }
 limit=''
 ! at_least 4.0 || limit='LQ015 '
-is "$(lint)" "${limit}LQ033 LQ039" 'lint looks at those in force'
+is "$(lint --no-policies)" "${limit}LQ033 LQ039" 'lint --no-policies looks at those in force'
 for name in lilyq-at-least-once lilyq-dlq lilyq-dlq-classic; do
     api DELETE "policies/$vhost/$name"
 done
 bare=$(at_least 4.0 && echo 'LQ016 LQ002 LQ015' || echo LQ002)
-is "$(lint)" "$bare" 'not at those that are planned'
-is "$(lint --policies)" "${limit}LQ033 LQ039" \
-    'with --policies at those that there would be'
+is "$(lint --no-policies)" "$bare" 'not at those that are planned'
+is "$(lint)" "${limit}LQ033 LQ039" \
+    'by default at those that there would be'
 
 # [broker] policies
 { cat lilyq.ini; printf '[broker]\npolicies = yes\n'; } >wanted.ini
@@ -130,7 +130,7 @@ look --no-policies wanted.ini
 is "$(jq .policies "$out_file")" false 'unless told not to look'
 
 # Where they cannot be seen.
-run "$lilyq" diff -o json --policies --url "$url" lilyq.ini
+run "$lilyq" diff -o json --url "$url" lilyq.ini
 is "$(findings | grep own-policy)" 'own-policy-unverified lilyq-at-least-once -
 own-policy-unverified lilyq-dlq -' 'over AMQP they are unverified'
 

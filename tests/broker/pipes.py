@@ -22,9 +22,9 @@ KEY = "--tls-key-file client.key"
 # The file, the exit status, and the command line, in which FILE stands for the file. A row
 # with "key = VALUE" gets that line in [broker].
 ROWS = [
-    ("lilyq.ini", 0, "plan FILE"),
-    ("entries.json", 0, "plan FILE"),
-    ("exported.json", 0, "plan -o tree FILE"),
+    ("lilyq.ini", 0, "plan --fail-on never FILE"),
+    ("entries.json", 0, "plan --fail-on never FILE"),
+    ("exported.json", 0, "plan --fail-on never -o tree FILE"),
     ("lilyq.ini", 0, "apply FILE"),
     ("plan.json", 0, "apply FILE lilyq.ini"),
     ("plan.json", 4, "apply FILE other.ini"),

@@ -13,10 +13,10 @@ from harness.plans import Entry
 
 BOUND = 20
 EXCESS = 15
-# No retry falls due during a case.
+# The longest first delay, so that no retry falls due during a case.
 ENTRY = Entry(queue_type="quorum", main_bound=BOUND, bucket_bound=BOUND, dlq_bound=BOUND,
-              retries=2, backoff_ms=1800000)
-TEXT = ENTRY.ini() + "max_retry_backoff_millis = 3600000\n"
+              retries=2, backoff_ms=300000)
+TEXT = ENTRY.ini() + "max_retry_backoff_millis = 600000\n"
 OWNERS = {"without an owner": "", "with an owner": "[broker]\nowner = shop\n"}
 
 
@@ -68,7 +68,7 @@ def full_queues_get_their_policies_from(test, command, owner):
     result = test.run(text, "diff", "-o", "json", status=program.DRIFT)
     codes = {finding["code"] for finding in json.loads(result.stdout)["findings"]}
     assert codes == {"own-policy-missing"}, result.stdout
-    test.run(text, command)
+    test.run(text, *command.split())
     broker.wait_until(lambda: policies_are_in_force(test), "the policies are in force")
     test.run(text, "diff")
     kept = {queue: sorted(test.take(queue)) for queue in held}
@@ -78,4 +78,4 @@ def full_queues_get_their_policies_from(test, command, owner):
 
 if __name__ == "__main__":
     sys.exit(run_cases([(full_queues_get_their_policies_from, command, owner)
-                        for command in ("apply", "sync") for owner in OWNERS]))
+                        for command in ("apply", "sync --yes") for owner in OWNERS]))
