@@ -30,7 +30,7 @@ def deploy(shop, kind="classic", messages=100, size=1 << 30, delay=300000):
         f"retention.main_max_bytes = {size}\n" + "".join(
             f"retention.{role}_max_{unit} = 1000000\n"
             for unit in ("messages", "bytes") for role in ("retry_bucket", "dead_letter")))
-    shop.run("apply")
+    shop.run("apply" if shop.managed else "apply --no-policies")
 
 
 def put_events(shop, count, queue=DLQ, body="dead"):

@@ -55,7 +55,7 @@ for way in '' -m; do
     like "$err" "; 3 missing" 'and are counted'
 done
 
-apply -q
+apply -q --no-policies # so the quorum queue has the broker's default delivery limit
 exits 0 'all is declared'
 list -m -o json
 is "$(figures missing ready unacknowledged)" \
@@ -131,7 +131,7 @@ is "$(api POST "queues/$vhost/orders.created.dlq.v2/get" \
     queue orders.sent
 } >lilyq.ini
 new_vhost
-apply -q
+apply -q --no-policies
 # shellcheck disable=SC2016 # jq's
 dated='if $i == 1 then .message.properties.timestamp = (now | floor) - 180000 else . end'
 letters 0 5 "$dated" >sent

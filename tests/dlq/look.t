@@ -18,7 +18,7 @@ management=http://127.0.0.1:$BROKER_API_PORT
 # Prepares a virtual host, with letters in both queues.
 furnish() {
     new_vhost
-    apply -q
+    apply -q --no-policies
     free_to_look
     for queue in classic quorum; do
         letters 0 "$count" | put "$queue"

@@ -12,7 +12,7 @@ event=11111111-1111-4111-8111-111111111111
 goes_on() {
     queue orders "queue_type = $type" 'retry_attempts = 2' \
         'retry_backoff_millis = 50000' 'retry_jitter_ratio = 0.2' >slow.ini
-    apply -q slow.ini
+    apply -q --no-policies slow.ini
     local retry bucket
     for retry in 1 2; do
         framework odd plan.json orders \

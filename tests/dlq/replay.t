@@ -44,7 +44,7 @@ refuses() {
     is "$(numbers spy)" '1 2 3' 'which nobody could know'
     api DELETE "queues/$vhost/spy"
     api DELETE "queues/$vhost/orders.dlq.v2"
-    apply -q
+    apply -q --no-policies
     rm -f lilyq-*
 }
 
@@ -56,7 +56,7 @@ stops() {
     has "$err" 'no queue takes the messages (NO_ROUTE)' 'and it says so'
     has "$(cat lilyq-replay-*)" '"fate":"returned","first":1,"last":1' 'as the journal does'
     untouched 'and all letters are where they were'
-    apply -q
+    apply -q --no-policies
     rm -f lilyq-replay-*
     dlq replay -m --expect 3 --allow-no-consumer --journal missing/journal orders
     exits 1 "$type: without a journal, nothing is done"

@@ -135,7 +135,7 @@ def an_export_waits_for_a_lock_that_is_freed_late(shop):
 def an_idle_consumer_hides_nothing(shop):
     for kind in "classic", "quorum":
         (shop.directory / "lilyq.ini").write_text(ENTRY.format(kind=kind))
-        shop.run("apply")
+        shop.run("apply" if shop.managed else "apply --no-policies")
         shop.channel.basic_consume(f"{kind}.dlq.v2", print)
         assert not shop.run(f"dlq export --spend-delivery {kind}", says="somebody consumes")
         assert not shop.run(f"dlq export --spend-delivery --dlq {kind}.dlq.v2")

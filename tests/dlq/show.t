@@ -31,7 +31,7 @@ show orders.created
 exits 4 'a queue that is missing has no letters'
 is "$err" "lilyq: the broker has no queue 'orders.created.dlq.v2': 'lilyq apply' declares it" \
     'and is missed'
-apply -q
+apply -q --no-policies # so the quorum queue has the broker's default delivery limit
 show orders.created
 exits 0 'an empty queue is no failure'
 has "$err" "no messages in queue 'orders.created.dlq.v2'" 'and has none'
