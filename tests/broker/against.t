@@ -20,14 +20,18 @@ listed() {
         else \"\(.resource) \(.name)\" end" | sort -u
 }
 
+# diff knows no version here, and before 4.0 apply needs no policy for dead-letter queues.
 findings() {
-    jq .findings foretold.json | listed "$1"
+    jq .findings foretold.json | listed "$1" | if at_least 4.0; then cat; else
+        grep -vx 'policy lilyq-dlq'
+    fi
 }
 
 # parts FILE CONDITION: of an apply report or definitions.
 parts() {
     jq '[(.exchanges[] | .resource = "exchange"),
-        (.queues[] | .resource = "queue"), .bindings[]]' "$1" | listed "$2"
+        (.queues[] | .resource = "queue"), .bindings[],
+        (.policies[]? | .resource = "policy")]' "$1" | listed "$2"
 }
 
 # How a dry run has to end.

@@ -23,7 +23,7 @@ type -P promtool >/dev/null || bail_out 'promtool is missing'
 } | sed 's/^retention.dead_letter_max_messages = .*/retention.dead_letter_max_messages = 2/' >lilyq.ini
 
 new_vhost
-apply -q
+apply -q --management-url "http://127.0.0.1:$BROKER_API_PORT"
 exits 0 'all is declared'
 for name in orders.created orders.paid; do
     amqp-publish -u "amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}" \

@@ -17,15 +17,15 @@ valid() {
 imports_equal() {
     local -r name=$1 config=$2 import=$3
     new_vhost
-    apply "$config"
+    apply --management-url "http://127.0.0.1:$BROKER_API_PORT" "$config"
     exits 0 "$name: applies"
     definitions applied.json
     new_vhost
-    "$lilyq" plan -q -o definitions --vhost "$vhost" "$config" >planned.json
+    print_plan -o definitions --vhost "$vhost" "$config" >planned.json
     ok "$name: is imported" "$import" planned.json
     definitions imported.json
     same imported.json applied.json "$name: leaves the same as an apply"
-    apply -o json "$config"
+    apply -o json --no-policies "$config"
     exits 0 "$name: can be applied"
     has "$err" ', new or not: ' "$name: leaves nothing to do"
     valid "$name: is reported as the schema says"

@@ -69,7 +69,7 @@ left() {
         [[ $(api POST "queues/$vhost/$queue/get" \
             '{"count":1,"ackmode":"ack_requeue_false","encoding":"auto"}') \
             == '[]' ]] || echo "$queue"
-    done < <("$lilyq" plan life.ini | jq -r '.queues[].name')
+    done < <(print_plan life.ini | jq -r '.queues[].name')
 }
 
 sorted() {
@@ -79,7 +79,7 @@ sorted() {
 for type in classic quorum; do
     new_vhost
     entry "$type" >life.ini
-    apply life.ini
+    apply --management-url "http://127.0.0.1:$BROKER_API_PORT" life.ini
     exits 0 "$type: applies"
     "$lilyq" explain -o json --event-id "$event" life life.ini >life.json
     is "$(jq '.retries | length' life.json)" 4 "$type: has four retries"

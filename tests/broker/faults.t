@@ -7,6 +7,7 @@
 . "$here/faults.sh"
 
 {
+    printf '[broker]\npolicies = no\n' # all goes over AMQP, through the proxy
     queue a 'retry_attempts = 3'
     queue b 'retry_attempts = 2' 'queue_type = quorum'
     queue c 'exchange_name = other' | sed '/^exchange_name = orders/d'

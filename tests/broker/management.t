@@ -64,7 +64,7 @@ finds 'an empty virtual host' \
     binding-missing\ q{,.retry.v2.1000ms,.retry.v2.2000ms,.dlq.v2} \
     'binding-missing full of options'{,.retry.v2.1000ms,.dlq.v2} \
     binding-missing\ safe{,.dlq.v2}
-apply lilyq.ini
+apply --no-policies lilyq.ini
 exits 0 'all is declared'
 finds 'nothing after that'
 
@@ -102,7 +102,7 @@ bucket='q.retry.v2.1000ms'
 planned_arguments() {
     jq -c --arg name "$1" '.queues[] | select(.name == $name).arguments' <plan.json
 }
-"$lilyq" plan -o definitions lilyq.ini >plan.json
+print_plan -o definitions lilyq.ini >plan.json
 
 # declares a bucket anew, with other arguments: a filter of jq
 redeclare() {
@@ -126,7 +126,7 @@ finds 'all of several values' \
 redeclare '.["x-team"] = [1, {"b": 2, "a": "x"}]'
 finds 'an argument that brokers do not know' \
     "queue-argument-extra $bucket: x-team is [1,{\"a\":\"x\",\"b\":2}] (list), planned not set"
-apply lilyq.ini
+apply --no-policies lilyq.ini
 exits 0 'which is no reason to refuse'
 redeclare 'del(.["x-queue-type"])'
 finds 'no type of queue'
@@ -160,10 +160,10 @@ finds 'another exchange' \
     'exchange-argument-different orders.dlx.v2: alternate-exchange is safe (string), planned not set' \
     'exchange-argument-extra orders.dlx.v2: x-team is 7 (integer), planned not set' \
     'binding-missing '{q,'full of options'}.dlq.v2
-apply lilyq.ini
+apply --no-policies lilyq.ini
 exits 4 'which the broker refuses too'
 exchange '{"type":"direct","durable":true,"arguments":{"x-team":7}}'
-apply lilyq.ini
+apply --no-policies lilyq.ini
 exits 0 'all is mended again'
 finds 'but for what nobody compares' \
     'exchange-argument-extra orders.dlx.v2: x-team is 7 (integer), planned not set'
@@ -182,7 +182,7 @@ judges() {
         return # no such queue can be there
     judged=$("$build/tests/http/survey" "$api_url" "$vhost" lilyq.ini |
         grep -c "^queue-argument-different $name: $key is ")
-    apply lilyq.ini
+    apply --no-policies lilyq.ini
     refused=$((status == 4))
     is "$judged" "$refused" "$key on a $type queue matters as much as the broker says ($refused)"
     api DELETE "queues/$vhost/$name"
@@ -192,8 +192,8 @@ judges() {
 judged_count=0
 new_vhost
 { queue classic; queue quorum 'queue_type = quorum'; } >lilyq.ini
-"$lilyq" plan -o definitions lilyq.ini >plan.json
-apply lilyq.ini
+print_plan -o definitions lilyq.ini >plan.json
+apply --no-policies lilyq.ini
 exits 0 'a queue of each type is declared'
 while read -r key value; do
     for type in classic quorum; do

@@ -58,7 +58,7 @@ has "$err" 'cannot check whether the broker permits transient' \
 
 queue paid 'queue_type = quorum' >quorum.ini
 started=${EPOCHREALTIME/[.,]/}
-apply quorum.ini
+apply "${management[@]}" quorum.ini
 ok 'apply gives the broker time to save new quorum queues' \
     test $((${EPOCHREALTIME/[.,]/} - started)) -ge 1500000
 run "$lilyq" diff --url "$url" "${management[@]}" quorum.ini

@@ -12,11 +12,11 @@ policy=(apply --policies --dlq-retention 1h)
 reader=reader-$$
 
 api PUT "vhosts/$vhost" '{"description": "kept"}'
-api POST definitions "$("$lilyq" plan -o definitions --vhost "$vhost" entries.ini)"
+api POST definitions "$(print_plan -o definitions --vhost "$vhost" entries.ini)"
 is "$(api GET "vhosts/$vhost" | jq -r .description)" kept "plain definitions keep a vhost's settings"
 
 mkdir boot
-"$lilyq" plan -q -o definitions --at-boot --vhost "$vhost" entries.ini >boot/topology.json
+print_plan -o definitions --at-boot --vhost "$vhost" entries.ini >boot/topology.json
 jq -n --arg user "$BROKER_USER" --arg password "$BROKER_PASSWORD" --arg vhost "$vhost" \
     '{users: [{name: $user, $password, tags: "administrator"}],
       permissions: [{$user, $vhost, configure: ".*", write: ".*", read: ".*"}]}' >boot/users.json

@@ -6,7 +6,7 @@
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
 management=http://127.0.0.1:$BROKER_API_PORT
-policies=(--policies --dlq-retention 7d)
+policies=(--dlq-retention 7d)
 
 {
     queue orders.created 'queue_type = quorum' 'retry_attempts = 2' \
@@ -46,7 +46,7 @@ for format in kubernetes terraform; do
     cluster=()
     [[ $format != kubernetes ]] || cluster=(--cluster rabbit)
     new_vhost
-    "$lilyq" plan -q -o "$format" "${cluster[@]}" --vhost "$vhost" \
+    print_plan -o "$format" "${cluster[@]}" --vhost "$vhost" \
         "${policies[@]}" --broker-version "$release" lilyq.ini |
         jq -f "$root/tests/lib/$format.jq" >planned.json
     ok "$format declares it" requests planned.json
@@ -57,7 +57,7 @@ for format in kubernetes terraform; do
     run "$lilyq" diff --management-url "$management" --url "$url" \
         "${policies[@]}" lilyq.ini
     exits 0 "there is no drift after $format"
-    apply lilyq.ini
+    apply --no-policies lilyq.ini
     exits 0 "lilyq and consumers can declare it after $format"
     has "$err" ', new or not: ' "which changes nothing after $format"
 done

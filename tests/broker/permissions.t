@@ -10,6 +10,7 @@ type -P amqp-publish >/dev/null || bail_out 'amqp-tools is missing'
 # shellcheck disable=SC2016 # that is its name
 odd='größe (a|b)$/x^{1}'
 {
+    printf '[broker]\npolicies = no\n' # they need a tag, and no permission
     queue orders.created 'retry_attempts = 2'
     queue "$odd" 'queue_type = quorum' 'dead_letter_exchange = [dead]+' |
         sed 's/^exchange_name = .*/exchange_name = or?ders/'
@@ -17,7 +18,7 @@ odd='größe (a|b)$/x^{1}'
         'dead_letter_exchange = graveyard' 'dead_letter_routing_key = dead' |
         sed 's/^exchange_name = .*/exchange_name = theirs/'
 } >lilyq.ini
-"$lilyq" plan lilyq.ini >plan.json
+print_plan lilyq.ini >plan.json
 "$lilyq" permissions lilyq.ini >permissions.json
 
 externals=$(jq -n '{
@@ -449,7 +450,7 @@ evaluate() {
 }
 for kind in ceiling plain; do
     "$root/tests/bench/generate" "$kind" >large.ini
-    "$lilyq" plan large.ini | jq -r '.exchanges[].name, .queues[].name' |
+    print_plan large.ini | jq -r '.exchanges[].name, .queues[].name' |
         sort -u >names.all
     "$lilyq" permissions --vhost "$vhost" large.ini >permissions.json
     jq -c '.permissions[]' permissions.json >each.json

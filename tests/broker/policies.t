@@ -8,7 +8,7 @@
 
 input=$root/tests/data/plan/quorum/input.ini
 options=(--broker-version "$release" --dlq-retention 7d)
-"$lilyq" plan -q "$input" >plan.json
+print_plan "$input" >plan.json
 
 # are_in_force NAME: each queue of $vhost has the policy that it should have. The
 # API tells only some seconds later.
@@ -29,7 +29,7 @@ are_in_force() {
 }
 
 stays_equivalent() {
-    apply "$input"
+    apply --no-policies "$input"
     exits 0 "$1: can be applied"
     has "$err" ', new or not: ' "$1: leaves nothing to do"
 }
@@ -37,7 +37,7 @@ stays_equivalent() {
 # --- commands ---------------------------------------------------------------------
 
 new_vhost
-apply "$input"
+apply --no-policies "$input"
 exits 0 'applies without policies'
 "$lilyq" policies -q -o rabbitmqctl --vhost "$vhost" "${options[@]}" "$input" \
     >commands.sh
@@ -55,7 +55,7 @@ stays_equivalent 'a policy set by a command'
 # --- definitions ---------------------------------------------------------------------
 
 new_vhost
-"$lilyq" plan -q -o definitions --policies --vhost "$vhost" "${options[@]}" \
+print_plan -o definitions --policies --vhost "$vhost" "${options[@]}" \
     "$input" >definitions.json
 ok 'definitions with policies are imported' \
     api POST definitions "$(<definitions.json)"
@@ -104,7 +104,7 @@ harden "${owned[@]}" newer.ini
 before
 harden "${owned[@]}" former.ini
 is_as_before 'the former file leaves the policies of newer queues alone'
-for name in $("$lilyq" plan -q newer.ini | jq -r --argjson former "$("$lilyq" plan -q former.ini)" \
+for name in $(print_plan newer.ini | jq -r --argjson former "$(print_plan former.ini)" \
     '[.queues[].name] - [$former.queues[].name] | .[]'); do
     api DELETE "queues/$vhost/$name"
 done
@@ -145,7 +145,7 @@ has "$err" 'nothing to do: 4 exchanges, 25 queues, 25 bindings, 3 policies in pl
     'finds nothing to do'
 hasnt "$out" updated 'and updates nothing'
 is_as_before 'nor does it change anything'
-run "$lilyq" diff --management-url "$management" --url "$url" "$input"
+run "$lilyq" diff --no-policies --management-url "$management" --url "$url" "$input"
 exits 0 'diff takes none of it for drift'
 is "$out" '' 'and has nothing to say of them'
 
@@ -164,7 +164,7 @@ has "$err" "policy 'lilyq-dlq-classic' is no longer wanted, but stays in force u
     'with a warning'
 is "$(api GET "policies/$vhost" | jq length)" 3 'and is not deleted'
 harden --priority 4 --dlq-retention 7d --dlq-delivery-limit 7 "$input"
-run "$lilyq" diff --management-url "$management" --url "$url" "$input"
+run "$lilyq" diff --no-policies --management-url "$management" --url "$url" "$input"
 exits 0 'diff takes no limit of deliveries for drift that was asked for'
 
 
@@ -192,7 +192,7 @@ sed 's/^\[queue:/&other./; /^\[queue:K/,$d' "$input" >other.ini
 before
 harden --priority 6 other.ini
 exits 4 'the policies of another topology are not taken over'
-has "$err" "which the plan does not have; use '--policy-name' if the queue belongs to another topology" \
+has "$err" "which the plan does not have; set 'policy_name' in [broker] if the queue belongs to another topology" \
     'which is told'
 is_as_before 'and nothing is written'
 harden --priority 6 --policy-name other other.ini
@@ -292,7 +292,7 @@ fi
 # A short one, to see it at work.
 sed 's/^retry_attempts = .*/&\nretry_backoff_millis = 200\nmax_retry_backoff_millis = 500/
     /^\[queue:orders.created.v2\]/,$d' "$input" >quick.ini
-apply quick.ini
+apply --no-policies quick.ini
 exits 0 'applies what dead letters go to'
 "$lilyq" policies -q --native-retry --vhost "$vhost" quick.ini >policies.json
 ok 'takes native retry' api POST definitions "$(<policies.json)"

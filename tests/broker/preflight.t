@@ -9,6 +9,8 @@
     queue orders.paid 'retry_attempts = 2' 'queue_type = quorum'
 } >lilyq.ini
 management=http://127.0.0.1:$BROKER_API_PORT
+policies=1 # and from 4.0 on another, for the quorum DLQ
+! at_least 4.0 || policies=2
 
 managed() {
     apply --management-url "$management" "$@"
@@ -41,7 +43,7 @@ definitions before.json
 managed -o json lilyq.ini
 exits 0 'finds nothing to do'
 unchanged 'which changes nothing'
-is "$(jq -c '[.summary[].existing]' <<<"$out")" '[3,9,9]' \
+is "$(jq -c '[.summary[].existing]' <<<"$out")" "[3,9,9,$policies]" \
     'it knows that bindings exist too'
 is "$(jq -r '.management' <<<"$out")" "$management" 'it says where it looked'
 is "$(jq '.broker' <<<"$out")" null 'and connected to no broker for that'
@@ -113,12 +115,12 @@ managed --dry-run -o json lilyq.ini
 exits 4 'a dry run finds the same: 4'
 unchanged 'and writes nothing'
 is "$(jq -c '[.summary[] | [.conflicts, .pending]]' <<<"$out")" \
-    '[[1,2],[2,7],[0,9]]' 'and what is missing'
+    "[[1,2],[2,7],[0,9],[0,$policies]]" 'and what is missing'
 printf '%s\n' "$out" >report.json
 ok 'its report is as its schema says' /usr/bin/python3 -m jsonschema \
     -i report.json "$root/man/schema/lilyq-apply.schema.json"
 
-apply lilyq.ini
+apply --no-policies lilyq.ini
 exits 4 'AMQP finds the same conflicts: 4'
 unchanged 'and leaves the broker as it was'
 is "$(grep -c ' there, plan ' "$err_file")" 3 'the first difference of each'
@@ -182,7 +184,7 @@ has "$err" "management API from broker.ini:3: [broker] 'management_url': $manage
     'and -v says so'
 has "$err" 'permissions and the effects of other policies are not checked' \
     'and what it does not show'
-apply --dry-run -v broker.ini
+apply --dry-run -v --no-policies broker.ini
 exits 3 'it does not count for another URL'
 hasnt "$err" 'management API' 'which is looked at over AMQP'
 has "$err" 'AMQP shows no bindings or policies' 'and -v says what that does not show'

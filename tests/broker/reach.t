@@ -71,7 +71,7 @@ exits 0 'a second apply finds no conflict'
 is "$(jq '[.queues[] | select(.result == "created")] | length' "$out_file")" 0 'and creates nothing'
 apply_to "$foreign" larger.ini
 has "$err" 'x-max-length is 1000 there' 'the server itself refuses other arguments'
-run "$lilyq" diff --url "$foreign"
+run "$lilyq" diff "$accept_gap" --url "$foreign"
 exits 0 'diff finds that everything exists'
 has "$err" 'compares no arguments' 'and says what it leaves out'
 for command in 'dlq show q' 'migrate larger.ini' 'prune --expect 0'; do

@@ -218,13 +218,13 @@ export LILYQ_PASSWORD=$BROKER_PASSWORD
 new_vhost
 queue bar_baz 'queue_type = quorum' >one.ini
 queue baz 'queue_type = quorum' 'retry_attempts = 1' >other.ini
-apply one.ini
+apply --no-policies one.ini
 exits 0 'a quorum queue is declared'
 make_vhost "${vhost}_bar" || bail_out "no vhost ${vhost}_bar"
 vhost=${vhost}_bar url=${url}_bar
 at_exit "api DELETE vhosts/$vhost"
 allow "$BROKER_USER" '.*' '.*' '.*'
-apply -o json other.ini
+apply --no-policies -o json other.ini
 exits 5 'one whose name on disk is the same in another vhost is refused'
 has "$err" "queue 'baz': the broker refuses: INTERNAL_ERROR - Cannot declare quorum queue 'baz'" \
     'it is said which'
@@ -241,7 +241,7 @@ is "$(jq -c '[.queues[] | select(.result == "created") | .name] | sort' <<<"$out
     'and counts as created exactly what is there'
 is "$(jq -c '[.queues[] | select(.result == "not_done") | .name] | length' <<<"$out")" 2 \
     'what was asked behind it never happened'
-apply -o json other.ini
+apply --no-policies -o json other.ini
 exits 1 'another run, which has nothing to write before it, ends with 1'
 is "$(jq -r '.ending, .cause' <<<"$out")" $'untouched\nrefused' 'as untouched'
 

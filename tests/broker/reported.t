@@ -19,7 +19,7 @@ new_vhost
 queue q 'queue_type = quorum' 'retry_attempts = 1' >lilyq.ini
 if ! at_least 3.10; then
     for way in '' "${management[1]}"; do
-        apply ${way:+--management-url "$way"}
+        apply --no-policies ${way:+--management-url "$way"}
         has "$err" 'have no message TTL' 'a quorum plan is refused'
         is "$(grep -c 'needs 3.10 or later' "$err_file")" 1 'with one warning'
         is "$(api GET "definitions/$vhost" | jq -c '.queues + .exchanges')" '[]' \
@@ -30,7 +30,7 @@ if ! at_least 3.10; then
 fi
 at_least 4.0 || skip_all 'queues report their delivery limit from 4.0 on'
 
-apply
+apply --no-policies
 deadline=$((SECONDS + patience))
 until [[ $(api GET "queues/$vhost/q.dlq.v2") == *'"delivery_limit"'* ]]; do
     ((SECONDS < deadline)) || bail_out 'the queue reports no limit'

@@ -108,6 +108,7 @@ finds() {
 
 new_vhost
 {
+    printf '[broker]\npolicies = no\n' # the cases set all policies
     queue c 'retry_attempts = 1' 'retry_backoff_millis = 60000'
     queue k 'queue_type = quorum' 'retry_attempts = 1' 'retry_backoff_millis = 60000' |
         sed 's/= orders/= safe/'

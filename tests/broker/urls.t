@@ -71,7 +71,7 @@ for mode in mute hangup; do
     like "$err" "warning: broker 127.0.0.1:$peer_port .*: (no answer within 1 s about|the peer hung up|the connection broke)" \
         "with a warning ($mode)"
     has "$err" " on $at $whom" "which the summary names ($mode)"
-    run "$lilyq" diff --url "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost,$url" \
+    run "$lilyq" diff "$accept_gap" --url "amqp://$BROKER_USER@127.0.0.1:$peer_port/$vhost,$url" \
         --answer-timeout 1 lilyq.ini
     exits 0 "so does a comparison ($mode)"
     has "$err" "where verified: $at" "which names it too ($mode)"
@@ -128,7 +128,7 @@ exits 2 'what fails with TLS is not tried without'
 
 # --- as Celery writes them -----------------------------------------------------------
 
-LILYQ_URL="$down?heartbeat=9;$url?heartbeat=9" run "$lilyq" diff lilyq.ini
+LILYQ_URL="$down?heartbeat=9;$url?heartbeat=9" run "$lilyq" diff "$accept_gap" lilyq.ini
 exits 0 'semicolons separate URLs too'
 LILYQ_URL="$down?unknown=a;b;$url?unknown=c" run "$lilyq" permissions lilyq.ini
 like "$status $err" "^0 .*vhost '$vhost'" 'a command that only prints skips the parameters of each'

@@ -5,9 +5,9 @@
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
 check_plans() {
-    must plan export.json
+    must plan "${ungated[@]}" export.json
     ok 'the export gives the same plan' has_all_of plan.json "$out_file"
-    must plan --whole-file whole-export.json
+    must plan "${ungated[@]}" --whole-file whole-export.json
     ok 'and so does the whole file' has_all_of whole-plan.json "$out_file"
     run "$lilyq" diff --whole-file --against whole-plan.json whole-export.json
     exits 0 'which matches its saved plan'

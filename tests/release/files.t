@@ -23,9 +23,9 @@ resume() {
 
 for name in $(release_folders); do
     stored=$releases/$name
-    run "$lilyq" plan "$stored/init.ini"
+    run "$lilyq" plan "${ungated[@]}" "$stored/init.ini"
     exits 0 "$name: the file from 'init' is planned"
-    must plan "$stored/entries.ini"
+    must plan "${ungated[@]}" "$stored/entries.ini"
     ok "$name: entries give the same plan" \
         has_all_of "$stored/plan.json" "$out_file"
     run "$lilyq" diff --against "$stored/plan.json" "$stored/entries.ini"
@@ -36,12 +36,12 @@ for name in $(release_folders); do
 done
 
 if [[ ${TOML-} != no ]]; then
-    must plan -o definitions "$releases/432fd86/lily.toml"
+    must plan "${ungated[@]}" -o definitions "$releases/432fd86/lily.toml"
     ok '432fd86: lily.toml gives the same definitions' \
         has_all_of "$releases/432fd86/toml-definitions.json" "$out_file"
 fi
 
-must plan "$releases/59e909c8/definitions.json"
+must plan "${ungated[@]}" "$releases/59e909c8/definitions.json"
 ok '59e909c8: definitions give the same plan' \
     has_all_of "$releases/59e909c8/definitions-plan.json" "$out_file"
 

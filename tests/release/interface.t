@@ -50,8 +50,8 @@ echo '[queue:incomplete]' >invalid.ini
 observe unknown-flag plan --no-such-flag
 observe invalid-file plan invalid.ini
 observe missing-file plan missing.ini
-observe plan plan entries.ini
-observe definitions plan -o definitions --policies entries.ini
+observe plan plan "${ungated[@]}" entries.ini
+observe definitions plan "${ungated[@]}" -o definitions --policies entries.ini
 observe policies policies entries.ini
 observe permissions permissions entries.ini
 observe explain explain -o json --rate 5/s --outage 1m orders
@@ -111,7 +111,7 @@ observe defined-no-drift diff -o json definitions.json
 
 cp "$releases"/cdc40787/{whole.json,defined/{export,migrate,prune}.json} .
 release_broker
-observe whole-plan plan --whole-file whole.json
+observe whole-plan plan "${ungated[@]}" --whole-file whole.json
 observe vhosts-lint lint -o json --fail-on note whole.json
 observe whole-missing diff -o json --whole-file whole.json
 observe whole-dry-run apply -n -o json --whole-file whole.json

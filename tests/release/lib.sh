@@ -10,6 +10,10 @@
 # A command for --hold-publishers that holds nobody, and notes its start and end in $tmp/holds.
 printf -v hold 'echo held | tee -a %q; cat >/dev/null; echo released >>%q' "$tmp/holds"{,}
 
+# The options with which plan exits with 0 whatever lint finds; before 2.0, it needs none.
+ungated=(--fail-on never)
+"$lilyq" plan "${ungated[@]}" --help &>/dev/null || ungated=()
+
 # Creates the empty vhost that journals and steps name, and points lilyq at it.
 release_vhost() {
     [[ -n ${vhost:-} ]] || at_exit 'api DELETE vhosts/release'
