@@ -19,7 +19,7 @@ Exchange = namedtuple("Exchange", "name type")
 Queue = namedtuple("Queue", "name arguments")
 Binding = namedtuple("Binding", "source key destination destination_type", defaults=["queue"])
 Policy = namedtuple("Policy", "name pattern definition")
-# A policy of `policies = yes`, once for each queue that its pattern names.
+# One of lilyq's policies, once for each queue that its pattern names.
 Coverage = namedtuple("Coverage", "policy queue tag", defaults=["covers"])
 
 
@@ -168,7 +168,7 @@ class Owner:
     name: str
     has_entries: bool
     uses_option: bool  # or else the file names the owner
-    has_policies: bool  # `policies = yes`
+    has_policies: bool  # or else entries have `policies = no`
     bound_queue: str = ""  # which an application binds
     forgotten: tuple = ()  # the names of a provider's policies
 
@@ -188,8 +188,7 @@ class Owner:
         if self.has_entries:
             keys = {} if self.uses_option else {"owner": self.name}
             keys |= {key: ", ".join(names) for key, names in removals.items()}
-            if self.has_policies:
-                keys |= {"policies": "yes", "policy_name": self.name}
+            keys |= {"policy_name": self.name} if self.has_policies else {"policies": "no"}
             (directory / "lilyq.ini").write_text(
                 "\n".join([section("broker", keys), *(each.entry() for each in file)]))
         else:
@@ -220,7 +219,7 @@ class Owner:
         return document
 
     def with_policies(self, objects, version):
-        """Add what `policies = yes` sets for the queues among these objects."""
+        """Add lilyq's policies for the queues among these objects."""
         found = set(objects)
         for each in objects if self.has_policies else ():
             if isinstance(each, Queue) and ("x-queue-type", "quorum") in each.arguments:

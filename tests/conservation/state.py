@@ -56,7 +56,10 @@ class Site:
         return path.read_text("utf-8", "replace") if path.exists() else ""
 
     def write_plan(self, name, entries, policies):
-        head = "[broker]\npolicies = yes\n" if policies else ""
+        """Most seeds get their policies by default, and the others ask for them."""
+        head = f"[broker]\npolicies = {'yes' if policies else 'no'}\n"
+        if policies and self.scenario.seed % 4:
+            head = ""
         (self.directory / name).write_text(head + "".join(entry.ini() for entry in entries))
 
     def connect(self, node=1):
