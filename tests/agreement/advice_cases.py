@@ -53,7 +53,7 @@ def await_count(test, name, field, count):
 def promises_nothing_for_outranked_policies(test):
     broker.api("PUT", f"policies/{test.vhost.name}/theirs",
                {"pattern": ".*", "priority": 1, "definition": {"max-length": 99999}})
-    plan = "[broker]\npolicies = yes\n" + entry(queue_type="quorum")
+    plan = entry(queue_type="quorum")
     assert_refused(test, advised(test, plan, "diff"), "'theirs'")
 
 
@@ -159,7 +159,7 @@ def keeps_only(test, command, status):
 
 def keeps_no_policies(test, command, status):
     test.run(entry(), "apply")
-    plan = "[broker]\npolicies = yes\ndlq_retention = 7d\n" + entry(limit=9)
+    plan = "[broker]\ndlq_retention = 7d\n" + entry(limit=9)
     agree(test, advised(test, plan, command, "--no-policies", status=status))
     assert not test.vhost.topology().policies
 
@@ -270,7 +270,7 @@ def gives_a_user_who_only_reads_the_same_command(test):
     test.vhost.put_user(user, broker.setting("PASSWORD"), "management")
     broker.api("PUT", f"permissions/{test.vhost.name}/{user}",
                dict.fromkeys(("configure", "write", "read"), "^$"))
-    plan = "[broker]\npolicies = yes\n" + entry(queue_type="quorum")
+    plan = entry(queue_type="quorum")
     before = test.vhost.topology()
     purpose, words = advised(test, plan, "diff", "--username", user)
     assert test.vhost.topology() == before

@@ -12,7 +12,7 @@ from harness.seeded import parse_arguments
 import table
 from main import BACKLOG, judge, play_all
 
-SETTINGS = {"broker": {"owner": "shop", "policies": "yes", "dlq_retention": "14d"}}
+SETTINGS = {"broker": {"owner": "shop", "dlq_retention": "14d"}}
 COMMANDS = ("sync --steps steps.json", "sync --yes", "migrate --yes", "migrate --steps steps.json")
 MOST_RUNS = 30
 

@@ -12,6 +12,9 @@ from harness.fixture import entry
 
 FORMS = ("classic", "quorum with policies", "beside a policy")
 KINDS = [(form, owner) for form in FORMS for owner in (None, "shop")]
+# The key `policies` by form and owner. The other kinds of file have the default.
+POLICIES = {("classic", "shop"): "no", ("quorum with policies", "shop"): "yes",
+            ("beside a policy", None): "no"}
 
 CONSUMER_KEYS = ("concurrency", "prefetch_count", "delivery_buffer_capacity",
                  "delivery_execution_timeout_millis", "settlement_timeout_millis",
@@ -97,8 +100,9 @@ EDITS = [
     of_entry("retry_backoff_millis", 500),
     of_entry("max_retry_backoff_millis", 1500, given={"mail": {"retry_attempts": 2}}),
     of_entry("retry_jitter_ratio", 0.2),
-    of_broker("policies", "yes", given={"broker": {"policies": None, "dlq_retention": "20d"}}),
-    of_broker("policy_name", "team"),
+    of_broker("policies", "yes", given={"broker": {"policies": "no", "dlq_retention": "20d"}}),
+    # Without policies to name, the key is silent: `lilyq init` writes it for every team.
+    of_broker("policy_name", "team", given={"mail": {"queue_type": "quorum"}}),
     of_broker("policy_priority", 7),
     of_broker("dlq_delivery_limit", 500),
     of_broker("dlq_retention", "14d"),
@@ -205,7 +209,7 @@ def changed(files, *changes):
 def first_files(form, owner):
     """Return the files of one kind, before any edit."""
     return changed({"mail": {}, "news": {}, "bill": {}}, {
-        "broker": {"owner": owner, "policies": "yes" if "policies" in form else None},
+        "broker": {"owner": owner, "policies": POLICIES.get((form, owner))},
         "policy": {"max-length": 5000} if form == "beside a policy" else None})
 
 

@@ -1,6 +1,6 @@
 /*
  * Prints the commands that the library advises after a diff or an apply. It
- * uses only lilyq.h, so it also links with the library of a release.
+ * uses only lilyq.h, so it also links with another build of the library.
  *
  *     vectors diff|apply [--whole-file] [--owns-vhost] FILE...
  *             --connect-timeout SECONDS
@@ -39,17 +39,30 @@ static unsigned number_of(const char *text)
     return text ? (unsigned)strtoul(text, NULL, 10) : 0;
 }
 
-/* The library leaves [broker] to its caller. A retention must be in days. */
+/*
+ * The library leaves [broker] and the default to its caller. A retention must
+ * be in days. `finds_former`: the run looks for an owner's former policies.
+ */
 static const struct lilyq_policy_options *
-read_policies(struct lilyq *run, struct lilyq_policy_options *out)
+read_policies(struct lilyq *run, bool finds_former,
+              struct lilyq_policy_options *out)
 {
+    struct lilyq_planned planned;
+
     *out = (struct lilyq_policy_options){
         .name = setting(run, "policy_name"),
         .priority = number_of(setting(run, "policy_priority")),
         .dlq_delivery_limit = number_of(setting(run, "dlq_delivery_limit")),
         .dlq_retention_seconds =
             number_of(setting(run, "dlq_retention")) * SECONDS_PER_DAY};
-    return is_on(run, "policies") ? out : NULL;
+    if (setting(run, "policies")) {
+        return is_on(run, "policies") ? out : NULL;
+    }
+    lilyq_count_planned(run, &planned);
+    return planned.has_quorum_dlq || out->dlq_retention_seconds > 0 ||
+                   (finds_former && planned.logical_queues > 0)
+               ? out
+               : NULL;
 }
 
 static bool plan(struct lilyq *run, char **words, int count)
@@ -72,6 +85,8 @@ static bool plan(struct lilyq *run, char **words, int count)
     }
     return lilyq_set_option_text(run, LILYQ_OPTION_OWNER,
                                  setting(run, "owner")) == LILYQ_OK &&
+           lilyq_set_option_number(run, LILYQ_OPTION_KEEP_DEFINED_POLICIES,
+                                   !is_on(run, "policies")) == LILYQ_OK &&
            lilyq_plan(run) == LILYQ_OK &&
            lilyq_set_option_number(run, LILYQ_OPTION_OWNS_VHOST,
                                    owns_vhost || is_on(run, "owns_vhost")) ==
@@ -82,7 +97,9 @@ static bool diff(struct lilyq *run, const struct lilyq_connection *connection)
 {
     struct lilyq_policy_options policies;
     const struct lilyq_source source = {
-        .connection = connection, .policies = read_policies(run, &policies)};
+        .connection = connection,
+        .policies =
+            read_policies(run, setting(run, "owner") != NULL, &policies)};
     struct lilyq_drift drift;
 
     return lilyq_diff(run, &source, NULL, &drift) == LILYQ_OK;
@@ -92,7 +109,7 @@ static bool apply(struct lilyq *run, const struct lilyq_connection *connection)
 {
     struct lilyq_policy_options policies;
     const struct lilyq_apply_options options = {
-        .policies = read_policies(run, &policies)};
+        .policies = read_policies(run, false, &policies)};
     struct lilyq_report report;
     const enum lilyq_status status =
         lilyq_apply(run, connection, &options, NULL, &report);
