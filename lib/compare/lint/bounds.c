@@ -70,7 +70,7 @@ static void check_queue(struct lq_lint_run *run,
             ": %s %s a message of that size",
             number_text(run, bounds->bytes), largest, bounds->queue, harm);
     } else if (average < largest / UNLIKELY_FRACTION &&
-               bounds->messages.most != LQ_GREATEST_BOUND) {
+               bounds->messages.most < LQ_UNREACHABLE_BOUND) {
         lq_lint_found(
             run, LQ_LINT_BYTES_BEFORE_MESSAGES, logical, bounds->messages.field,
             "%s is out of reach: %s reaches %s first, unless a message has "

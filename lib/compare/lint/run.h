@@ -68,7 +68,7 @@ static inline bool lq_lint_is_quorum(const struct lq_logical *logical)
 /* Whether a queue with these bounds can ever be full. */
 static inline bool lq_lint_can_fill(uint64_t messages, uint64_t bytes)
 {
-    return lq_min(messages, bytes) != LQ_GREATEST_BOUND;
+    return lq_min(messages, bytes) < LQ_UNREACHABLE_BOUND;
 }
 
 /* Whether an entry's main queue is classic, and can be too full for a retry. */

@@ -44,7 +44,7 @@ static const char *length_limit(const struct lq_queue_node *node)
     for (size_t i = 0; i < LQ_COUNT_OF(limits); ++i) {
         const int64_t limit = lq_queue_number(node, limits[i]);
 
-        if (limit >= 0 && limit != LQ_GREATEST_BOUND) {
+        if (limit >= 0 && limit < LQ_UNREACHABLE_BOUND) {
             return limits[i];
         }
     }

@@ -6,8 +6,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The greatest bound of a queue, which no queue reaches; also as text. */
-#define LQ_GREATEST_BOUND INT64_MAX
+/*
+ * No queue reaches a bound of this many messages or bytes, or more. It is the
+ * greatest number that Terraform and Kubernetes carry exactly.
+ */
+#define LQ_UNREACHABLE_BOUND (INT64_C(1) << 53)
+
+/* The greatest bound that an entry may have. */
 #define LQ_GREATEST_BOUND_TEXT "9223372036854775807"
 
 enum lq_queue_type { LQ_CLASSIC, LQ_QUORUM };
