@@ -6,7 +6,6 @@
 #include "core/model/removal.h"
 #include "core/policy/in_force.h"
 #include "core/state/owners.h"
-#include "core/state/planned.h"
 
 #include <string.h>
 
@@ -226,14 +225,35 @@ static bool governs_plan(const struct lq_policies *policies,
     return false;
 }
 
-/* Whether a broker has the delivery limit for DLQs that suits any version. */
-static bool has_portable_limit(const struct lq_live *live,
-                               struct lq_policy_wants wants,
-                               struct lq_arena *arena)
+/*
+ * The broker's policy for the plan's quorum DLQs, or NULL. Right after a change
+ * of 'policy_name', that is the policy of the former name.
+ */
+static const struct lq_live_policy *
+find_dlq_policy(const struct lq_policies *policies,
+                const struct lq_topology *plan, const char *policy_name)
 {
-    const struct lq_map index = lq_policy_index(live, arena);
-    const struct lq_live_policy *const policy =
-        lq_map_get(&index, lq_policy_name(arena, wants.name, LQ_POLICY_DLQ, 0));
+    const struct lq_live_policy *const named = lq_policy_named(
+        policies,
+        lq_policy_name(policies->live->arena, policy_name, LQ_POLICY_DLQ, 0));
+
+    for (size_t i = 0; !named && i < plan->logical_count; ++i) {
+        const struct lq_live_policy *const policy =
+            lq_policies_find(policies, LQ_TARGET_QUORUM,
+                             plan->logicals[i].dead_letter_queue)
+                .policy.policy;
+
+        if (policy && lq_policy_slot_of(policy->name).kind == LQ_POLICY_DLQ) {
+            return policy;
+        }
+    }
+    return named;
+}
+
+/* Whether a policy, which may be NULL, has the limit that suits any version. */
+static bool has_portable_limit(const struct lq_live_policy *policy,
+                               struct lq_policy_wants wants)
+{
     const struct lq_live_argument *const limit =
         policy ? lq_live_argument(&policy->definition, "delivery-limit") : NULL;
 
@@ -285,7 +305,8 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
     if (wants->keeps_listed) {
         add_listed(&names, &policies, &all, &found);
     }
-    if (has_portable_limit(live, all, arena)) {
+    if (has_portable_limit(find_dlq_policy(&policies, plan, wants->name),
+                           all)) {
         all.broker.known = false;
     }
     /* a broker lists in any order */
