@@ -76,11 +76,15 @@ static enum lq_status rehearse(struct lilyq *run,
         status = lq_check_broker(rehearsal->client);
     }
     if (status == LQ_OK) {
-        status = lq_own_policies_at(lq_session_entries(run), live->version,
+        status = lq_own_policies_on(lq_session_entries(run), NULL, live,
                                     options->policies, &run->diags, &own);
     }
-    /* adds the policies of the plan as if they were set there */
-    if (status == LQ_OK && own) {
+    /* adds the policies of the plan as if they were set there, if they can be
+     */
+    if (status == LQ_OK && own &&
+        !lq_warn_policy_conflicts(
+            &(struct lq_policy_case){lq_session_entries(run), own, live, false},
+            &(struct lq_map){0}, &run->diags)) {
         const struct lq_live before = *live;
 
         status = lq_policy_future_live(&before, own, &run->arena, live);

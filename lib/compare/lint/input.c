@@ -283,33 +283,6 @@ static enum lq_status lint_beside(const struct lint_input *input,
     return status == LQ_OK ? lq_lint_merge(&found, out) : status;
 }
 
-/* Warns of each policy of the entries that those of `live` are in the way of.
- */
-static void warn_conflicts(const struct lq_policy_case *about,
-                           struct lq_diags *diags)
-{
-    const struct lq_map defined = lq_policy_index(about->live, diags->arena);
-    struct lq_policy_step *const steps =
-        lq_alloc_array(diags->arena, about->own->count, sizeof(*steps));
-    struct lq_diags unseen;
-
-    lq_diags_init(&unseen, diags->arena);
-    if (!steps || lq_own_policies_judge(about, &unseen, steps) != LQ_OK) {
-        return;
-    }
-    for (size_t i = 0; i < about->own->count; ++i) {
-        const char *const name = about->own->list[i].name;
-        const char *const why = lq_map_get(&defined, name)
-                                    ? "a definitions file has one of that name"
-                                    : steps[i].conflict;
-
-        if (why) {
-            lq_warning(diags, NULL, "apply will refuse policy '%s': %s", name,
-                       why);
-        }
-    }
-}
-
 /* Adds the policies of the entries to what the files describe. */
 static enum lq_status add_own_policies(const struct lint_input *input,
                                        const struct lq_vhost *vhost,
@@ -326,9 +299,11 @@ static enum lq_status add_own_policies(const struct lint_input *input,
         return status;
     }
     if (!input->request->only_errors && before.policies.count > 0) {
-        warn_conflicts(
+        const struct lq_map defined = lq_policy_index(&before, input->arena);
+
+        lq_warn_policy_conflicts(
             &(struct lq_policy_case){vhost->entries, own, &before, false},
-            input->diags);
+            &defined, input->diags);
     }
     return lq_policy_future_live(&before, own, input->arena, live);
 }

@@ -389,3 +389,31 @@ enum lq_status lq_own_policies_judge(const struct lq_policy_case *about,
     }
     return LQ_OK;
 }
+
+bool lq_warn_policy_conflicts(const struct lq_policy_case *about,
+                              const struct lq_map *defined,
+                              struct lq_diags *diags)
+{
+    struct lq_policy_step *const steps =
+        lq_alloc_array(diags->arena, about->own->count, sizeof(*steps));
+    struct lq_diags unseen;
+    bool has_conflict = false;
+
+    lq_diags_init(&unseen, diags->arena);
+    if (!steps || lq_own_policies_judge(about, &unseen, steps) != LQ_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < about->own->count; ++i) {
+        const char *const name = about->own->list[i].name;
+        const char *const why = lq_map_get(defined, name)
+                                    ? "a definitions file has one of that name"
+                                    : steps[i].conflict;
+
+        if (why) {
+            lq_warning(diags, NULL, "apply will refuse policy '%s': %s", name,
+                       why);
+            has_conflict = true;
+        }
+    }
+    return has_conflict;
+}

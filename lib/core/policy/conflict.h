@@ -105,6 +105,14 @@ enum lq_status lq_judge_find(struct lq_judge *judge,
                              const struct lq_topology *plan) LQ_CHECK;
 
 /*
+ * Warns of each policy that apply would refuse, and returns whether there is
+ * one. `defined` is the lq_policy_index() of the definitions files.
+ */
+bool lq_warn_policy_conflicts(const struct lq_policy_case *about,
+                              const struct lq_map *defined,
+                              struct lq_diags *diags);
+
+/*
  * After lq_judge_find(): whether a policy of the broker is in force for a queue
  * that does not belong to the plan.
  */
