@@ -46,10 +46,11 @@ unsigned lq_risks_of(const struct lq_queue_facts *before,
 const char *lq_rerouted_by(const struct lq_queue_facts *before,
                            const struct lq_queue_facts *after);
 
-/* Whether a queue has a length limit, in messages or in bytes. */
+/* Whether a queue can reach a length limit, in messages or in bytes. */
 static inline bool lq_is_bounded(const struct lq_queue_limits *queue)
 {
-    return queue->messages != LQ_UNLIMITED || queue->bytes != LQ_UNLIMITED;
+    return queue->messages < LQ_UNREACHABLE_BOUND ||
+           queue->bytes < LQ_UNREACHABLE_BOUND;
 }
 
 /*

@@ -227,8 +227,7 @@ static uint64_t limit_of(const struct lq_queue_facts *facts,
 {
     const int64_t number = lq_setting_of(facts, argument).number;
 
-    return number < 0 || number >= LQ_UNREACHABLE_BOUND ? LQ_UNLIMITED
-                                                        : (uint64_t)number;
+    return number < 0 ? LQ_UNLIMITED : (uint64_t)number;
 }
 
 struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
