@@ -277,10 +277,14 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
         lq_own_init(&names, plan, arena) != LQ_OK) {
         return LQ_NOMEM;
     }
-    /* settings that drop messages must not reach what may be another team's */
-    const bool keeps_others = !wants->dlq_retention_millis &&
-                              !wants->dlq_delivery_limit &&
-                              governs_plan(&policies, plan, wants->name);
+    const struct lq_live_policy *const of_dlqs =
+        find_dlq_policy(&policies, plan, wants->name);
+    /* what may be another team's must not gain or lose a limit or a retention
+     */
+    const bool keeps_others =
+        !wants->dlq_retention_millis && !wants->dlq_delivery_limit &&
+        !(of_dlqs && lq_live_argument(&of_dlqs->definition, "message-ttl")) &&
+        governs_plan(&policies, plan, wants->name);
 
     lq_array_init(&all.retained_classic, sizeof(struct lq_queue));
     for (size_t i = 0; i < live->queues.count; ++i) {
@@ -294,8 +298,11 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                 lq_array_add(&all.retained_classic, &retained, arena);
             }
         } else if ((is_unlisted(&names, queue->name, &retained) ||
-                    has_left(&names, live, queue->name, keeps_others,
-                             &retained)) &&
+                    has_left(
+                        &names, live, queue->name,
+                        keeps_others &&
+                            own_policy_of(&policies, wants->name, queue->name),
+                        &retained)) &&
                    (own_policy_of(&policies, wants->name, queue->name) ||
                     lq_policies_find(&policies, LQ_TARGET_QUORUM, queue->name)
                         .policy.doubtful)) {
@@ -305,8 +312,7 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
     if (wants->keeps_listed) {
         add_listed(&names, &policies, &all, &found);
     }
-    if (has_portable_limit(find_dlq_policy(&policies, plan, wants->name),
-                           all)) {
+    if (has_portable_limit(of_dlqs, all)) {
         all.broker.known = false;
     }
     /* a broker lists in any order */
