@@ -203,13 +203,22 @@ static bool has_any(const struct invocation *invocation,
             planned.external < planned.logical_queues);
 }
 
-/* Whether the run can tell which policies the entries have had before. */
+/*
+ * Whether the run looks for policies that the entries have had before. With
+ * '--only' for entries that stay, it leaves the others' policies to them.
+ */
 static bool finds_former(const struct invocation *invocation)
 {
-    return invocation->command->traits.finds_leftovers &&
-           !definitions_only(invocation) &&
-           (info_text(invocation, LILYQ_INFO_OWNER) ||
-            option_named(invocation, "against"));
+    struct lilyq_planned planned;
+
+    lilyq_count_planned(invocation->run, &planned);
+    if (!invocation->command->traits.finds_leftovers ||
+        definitions_only(invocation) ||
+        (planned.left_out > 0 && planned.logical_queues > 0)) {
+        return false;
+    }
+    return info_text(invocation, LILYQ_INFO_OWNER) ||
+           option_named(invocation, "against");
 }
 
 /* Refuses the options that refine policies, in a run that has none. */
@@ -243,9 +252,12 @@ enum exit_code policy_options_settle(struct invocation *invocation,
     }
     const bool is_asked = has_option || lq_is_yes(key.text);
 
-    /* saved steps have the option if their dry run had the default policies */
-    if (!is_asked && (key.text || option_named(invocation, "steps"))) {
+    if (!is_asked && key.text) {
         return refuse_refinements(invocation);
+    }
+    /* saved steps have the option if their dry run had the default policies */
+    if (!is_asked && option_named(invocation, "steps")) {
+        return EXIT_DONE;
     }
     code = policy_options_complete(invocation, read);
     if (is_asked || has_any(invocation, read) || finds_former(invocation)) {
