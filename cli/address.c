@@ -62,11 +62,16 @@ const char *address_vhost(struct lq_arena *arena, const char *url)
 
 bool address_names_vhost(const char *url)
 {
-    const char *const scheme_end = url ? strstr(url, "://") : NULL;
-    const char *const rest = scheme_end ? scheme_end + strlen("://") : "";
-    const char *const end = rest + strcspn(rest, "/?");
-
-    return *end == '/' && !lq_has_prefix(end - 1, "://");
+    for (const char *at = url ? strstr(url, "://") : NULL; at;
+         at = strstr(at, "://")) {
+        at += strlen("://");
+        at += strcspn(at, "/?");
+        if (*at == '/' && !lq_has_prefix(at - 1, "://")) {
+            return true;
+        }
+        at -= *at == '/'; /* to the ':' of the next URL's scheme */
+    }
+    return false;
 }
 
 /* Takes the first "host:port" or URL from a list; localhost has one spelling.

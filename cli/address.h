@@ -18,7 +18,7 @@ bool address_find(struct lq_arena *arena, struct lilyq_connection connection,
 /* The vhost of a URL, in the same way; NULL if the URL is invalid. */
 const char *address_vhost(struct lq_arena *arena, const char *url);
 
-/* Whether the first URL of a list has a path. `url` may be NULL. */
+/* Whether any URL of a list has a path. `url` may be NULL. */
 bool address_names_vhost(const char *url);
 
 /* Whether `some` has only addresses of `all`; both are lists of a target. */

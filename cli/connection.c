@@ -1079,14 +1079,17 @@ static enum exit_code check_application(const struct search *search,
                               "name the broker with " BROKER_SOURCES,
                               search->source, search->management_source);
     }
-    if (!search->found->password) {
-        return EXIT_DONE;
-    }
+    const bool has_own_password = search->found->password != NULL;
     const char *const user =
         peek(search, &username_option, &search->file_username);
+    /* an API without a login of its own gets the application's password */
+    const bool needs_same_host =
+        has_api &&
+        (has_own_password || !search->found->read_management_url->has_password);
 
-    if ((user && !lq_str_equal_or_null(user, target->username)) ||
-        (has_api && !address_shares_host(invocation->arena, target))) {
+    if ((has_own_password && user &&
+         !lq_str_equal_or_null(user, target->username)) ||
+        (needs_same_host && !address_shares_host(invocation->arena, target))) {
         return command_refuse(
             invocation,
             "%s leads to %s, but [broker] names another host or user, so the "
