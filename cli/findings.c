@@ -92,6 +92,23 @@ enum exit_code findings_check_names(struct invocation *invocation)
     return input_outcome(invocation, status);
 }
 
+/* Whether a loaded file is any other than a definitions file. */
+static bool is_entry_file(const struct invocation *invocation, const char *file)
+{
+    const char *rest = info_text(invocation, LILYQ_INFO_ENTRY_FILES);
+
+    if (!definitions_file(invocation)) {
+        return true;
+    }
+    while (rest && *rest) {
+        if (lq_str_equal_or_null(
+                file, lq_next_part(&rest, "\n", invocation->arena))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool findings_replace(const struct invocation *invocation,
                       const struct lilyq_problem *problem)
 {
@@ -102,8 +119,7 @@ bool findings_replace(const struct invocation *invocation,
 
     /* these warnings are LQ065 */
     if (shows_warnings && problem->line > 0 &&
-        (definitions_only(invocation) ||
-         lq_str_equal_or_null(problem->file, definitions_file(invocation)) ||
+        (!is_entry_file(invocation, problem->file) ||
          lq_str_equal(problem->text, LQ_ENTRY_NOT_READ))) {
         return true;
     }
