@@ -113,6 +113,25 @@ static enum exit_code tell_policies(struct invocation *invocation,
     return code;
 }
 
+/* Refuses to print one set of policies for owners who each name their own. */
+static enum exit_code
+check_policy_name(struct invocation *invocation,
+                  const struct lilyq_policy_options *printed)
+{
+    struct lilyq_setting name = {.withheld = NULL};
+    const enum exit_code code =
+        printed && !printed->name
+            ? input_setting(invocation, "policy_name", &name)
+            : EXIT_DONE;
+
+    return name.withheld
+               ? command_refuse(invocation,
+                                "%s differs from that of another owner: name "
+                                "the files of one owner at a time",
+                                name.withheld)
+               : code;
+}
+
 /* The exit code of a plan that has been printed. */
 static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_findings *found)
@@ -152,6 +171,9 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE) {
         code = policy_options_settle(invocation, &policies, &wanted.policies);
+    }
+    if (code == EXIT_DONE && declares) {
+        code = check_policy_name(invocation, wanted.policies);
     }
     if (code == EXIT_DONE && declares) {
         code = connection_vhost(invocation, &wanted.vhost);
