@@ -52,7 +52,8 @@ static const char settings_file[] =
     "# lilyq deploys the entries with topology_ownership = \"external\". "
     "Their\n"
     "# consumers declare nothing, so a release need not stop them.\n"
-    ";manage_external = yes\n";
+    ";manage_external = yes\n"
+    "\n";
 
 /*
  * The working directory's name, with one '-' for characters that an owner
@@ -205,7 +206,7 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (!option_text(invocation, &option_full)) {
         output_format(output,
-                      "%s\n"
+                      "%s"
                       "# Each deployment in a virtual host needs a name of its "
                       "own. The owner lets\n"
                       "# 'lilyq sync' delete what leaves the files.\n"
