@@ -326,6 +326,9 @@ static const char *heading_of(const struct diff_printer *printer,
         return lq_format(printer->arena, "virtual host '%s'",
                          lq_shown(printer->arena, vhost));
     }
+    if (finding->resource == LQ_VHOST) {
+        return "settings";
+    }
     if (printer->about->plan->only_sections) {
         return "other objects";
     }
