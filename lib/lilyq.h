@@ -602,7 +602,8 @@ struct lilyq_setting {
     const char *place;
     /*
      * The same of a value that does not count, so that this setting is absent:
-     * [broker] has it for its own URL, and the environment has another one.
+     * [broker] has it for its own URL, and the environment has another one;
+     * or it is 'policy_name', and the files of several owners differ in it.
      * NULL: there is none.
      */
     const char *withheld;

@@ -17,8 +17,8 @@
  * at-least-once stops applying to it.
  *
  * Without a list, a queue counts as that of a removed entry if the policies
- * name it together with a queue of the plan, and would drop none of its
- * messages.
+ * name it together with a queue of the plan, and have no retention or limit
+ * for DLQs.
  *
  * With `keeps_listed`, so does any other queue on the owner's list, even before
  * it exists: a run with newer files may be about to declare it. That is only
