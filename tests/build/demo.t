@@ -11,8 +11,8 @@ mkdir scratch
 run env TMPDIR="$tmp/scratch" LILYQ_ENV=production \
     sh -c '"$@" 2>&1' - "$root/.mk/demo" "$lilyq"
 exits 0 "the demo succeeds, whatever the user's settings are"
-like "$out" 'lilyq plan.*lilyq apply.*lilyq diff.*in sync.*lilyq sync' \
-    'it plans, applies and compares'
+like "$out" $'lilyq plan\n.*lilyq apply\n.*policies.*lilyq diff\n.*in sync.*lilyq sync' \
+    'it plans, applies and compares, with no option'
 like "$out" 'lilyq sync --live.*-> .quorum.*closing connection .shop.*in sync.*handled all' \
     'sync replaces the queue under a consumer, which handles every message'
 
