@@ -6,6 +6,7 @@ guide_routes.py have further cases.
 """
 
 import json
+import re
 import sys
 import uuid
 
@@ -21,18 +22,50 @@ import guide_lily
 import guide_recipes
 import guide_routes
 import guide_workflow
-from guide_reader import (ADMINISTRATOR, COUNT, DONE, ELSEWHERE, ENTRY, FOUND, IN_SYNC, SECTIONS,
-                          Reader, consuming, followed, write_definitions)
+from guide_reader import (ADMINISTRATOR, CLASSIC_ENTRY, COUNT, DONE, ELSEWHERE, ENTRY, FOUND,
+                          IN_SYNC, SECTIONS, Reader, consuming, followed, write_definitions)
+
+
+def first_steps(reader):
+    """Run the README's init, plan and apply, none of which has an option."""
+    heading = "A first topology"
+    assert not [command.text for command in SECTIONS[heading].commands if " -" in command.text]
+    reader.follow(heading, DONE, DONE, DONE, part=slice(3))
+    if broker.version() >= (4, 0):
+        reader.follow(heading, DONE, part=slice(3, 4))
+    else:  # the README says that there is only one policy
+        reader.follow(heading, (0, "5 bindings, set 1 policy"), part=slice(3, 4), compares=False)
 
 
 def the_readme_for_entries(shop):
     reader, heading = Reader(shop), "A first topology"
-    reader.follow(heading, DONE, DONE, DONE, DONE, part=slice(4))
+    first_steps(reader)
     assert "orders.created.retry.v2.4000ms" in reader.queues()
     reader.write("shown.ini", ENTRY)
     reader.prepare("lilyq plan shown.ini > shown.json && lilyq plan | cmp - shown.json")
     reader.channel.queue_unbind("orders.created", "orders", "orders.created")
     reader.follow(heading, FOUND, part=slice(4, None))
+
+
+def the_readme_beside_a_second_team(shop):
+    reader = Reader(shop)
+    reader.prepare("mkdir mail && cd mail && lilyq init | sed s/orders/mail/ > lilyq.ini"
+                   " && lilyq plan && lilyq apply")
+    first_steps(reader)
+    reader.prepare("lilyq diff && cd mail && lilyq diff")
+    assert len(shop.vhost.topology().policies) == (4 if broker.version() >= (4, 0) else 2)
+
+
+def classic_queues_without_the_api(shop):
+    """Follow WITHOUT THE MANAGEMENT API in lilyq-apply(1)."""
+    reader = Reader(shop)
+    del reader.variables["LILYQ_MANAGEMENT_URL"]
+    reader.write("lilyq.ini", ENTRY)
+    reader.prepare("lilyq apply; test $? = 2")
+    assert not reader.queues()
+    reader.write("lilyq.ini", re.sub(r"(retention\S+ =).*", rf"\1 {2**63 - 1}", CLASSIC_ENTRY))
+    reader.prepare("lilyq plan && lilyq apply")
+    assert reader.queues()["orders.created"]["x-queue-type"] == "classic"
 
 
 def the_readme_for_definitions(shop):
@@ -48,7 +81,7 @@ def the_readme_for_definitions(shop):
         reader.commit()
         reader.prepare(f"{script} && lilyq diff")
 
-    deploy("lilyq plan --fail-on warning && lilyq apply")
+    deploy("lilyq plan && lilyq apply")
     reader.publish(5, "shop", "order.new")
     topology["queues"][0]["arguments"] = {"x-max-length": 1000}
     deploy("lilyq sync")
@@ -72,7 +105,7 @@ def adopting_a_broker(shop):
     del reader.variables["LILYQ_URL"], reader.variables["LILYQ_MANAGEMENT_URL"]
     reader.follow("DESCRIPTION", DONE, DONE)
     assert {"LILYQ_URL", "LILYQ_MANAGEMENT_URL"} <= set(reader.variables)
-    for command, expected, says in (("plan -o tree --fail-on warning", 0, "orders"),
+    for command, expected, says in (("plan -o tree", 0, "orders"),
                                     ("apply", 0, "1 binding"), ("diff", 3, "order.*"),
                                     ("sync", *IN_SYNC)):
         status, screen = reader.at_terminal(f"lilyq {command}")
@@ -103,14 +136,14 @@ def environments(shop):
     del reader.variables["LILYQ_URL"], reader.variables["LILYQ_MANAGEMENT_URL"]
     reader.write("lilyq.ini", brokers + ENTRY)
     reader.follow("SEVERAL ENVIRONMENTS", (0, "orders.created"), IN_SYNC)
-    heading = "Other bounds or queue types in staging"
-    entry = ENTRY.replace("orders.created", "orders.paid")
-    entry = entry.replace("retention", "[defaults]\nretention", 1)
+    heading = "Other bounds in staging"
+    first, limits = ENTRY.split("retention", 1)
+    entry = f"{first}{first.replace('orders.created', 'orders.paid')}[defaults]\nretention{limits}"
     reader.write("lilyq.ini", brokers + entry + SECTIONS[heading].files[0])
     reader.prepare("lilyq sync --env staging -n -o json > steps.json; test $? = 3")
     reader.prepare("lilyq sync --env production --steps steps.json; test $? = 4")
-    reader.follow(heading, (0, ": 1000,"), (0, "quorum"), (0, "type yes"), (0, "orders.paid"))
-    assert reader.queues()["orders.paid"]["x-queue-type"] == "quorum"
+    reader.follow(heading, (0, ": 1000,"), (0, ": 100000,"), (0, "type yes"), (0, "orders.paid"))
+    assert reader.queues()["orders.paid"]["x-max-length"] == 100000
 
 
 def new_delays(shop):
@@ -175,7 +208,8 @@ def quorum_queues(shop):
         "definition": keys | ({"ha-mode": "all"} if has_mirrors else {})})
     reader.publish(5, "", "lazy")
     before = reader.queues()
-    reader.follow("FROM MIRRORED TO QUORUM QUEUES", DONE, IN_SYNC, DONE, DONE, FOUND, IN_SYNC)
+    reader.follow("FROM MIRRORED TO QUORUM QUEUES", DONE, IN_SYNC, DONE,
+                  (3, "LQ016 queue 'dead'"), FOUND, IN_SYNC)
     after = shop.vhost.topology()
     assert after.queues == before | {
         "orders": {"x-queue-type": "quorum"}, "dead": {"x-queue-type": "quorum"},
@@ -203,14 +237,15 @@ def incident_without_a_file(shop, kind):
     shop.declare("orders", queue_type=kind, dead_letter_exchange="",
                  dead_letter_routing_key="orders.dead")
     fail_orders(shop, "", "orders", "orders.dead")
+    has_limit = kind == "quorum" and broker.version() >= (4, 0)
     reader.follow("Dead letters without a file", (0, "orders.dead"), (0, "rejected"),
-                  (0, f"replayed {COUNT}"), (0, "0 errors"))
+                  (0, f"replayed {COUNT}"), (3, "LQ016") if has_limit else (0, "0 errors"))
     assert [len(shop.take(queue)) for queue in ("orders.dead", "orders")] == [0, COUNT]
 
 
 def incident_with_an_entry(shop, kind):
     reader = Reader(shop)
-    reader.write("topology/lilyq.ini", f"{ENTRY}queue_type = {kind}\n")
+    reader.write("topology/lilyq.ini", CLASSIC_ENTRY if kind == "classic" else ENTRY)
     reader.write("topology/routes.json", json.dumps({"bindings": [
         {"source": "orders", "routing_key": "orders.imported", "destination": "orders.created"}]}))
     reader.prepare("lilyq apply topology")
@@ -247,6 +282,7 @@ CASES = [*guide_workflow.CASES, an_incident_with_a_quorum_entry, an_incident_wit
          *guide_directory.CASES, *guide_consumer.CASES, *guide_recipes.CASES, new_bounds,
          the_readme_for_definitions, new_delays, a_new_name, environments, the_readme_for_entries,
          an_incident_with_classic_queues, an_incident_with_quorum_queues, adopting_a_broker,
+         the_readme_beside_a_second_team, classic_queues_without_the_api,
          applying_a_reviewed_plan, accepting_a_finding]
 
 

@@ -22,10 +22,15 @@ QUICK = (ENTRY + "retry_backoff_millis = 100\nmax_retry_backoff_millis = 200\n"
 # No message leaves the only bucket during a case. It and the DLQ have room for one message.
 SLOW = (ENTRY.replace("messages = 10000\n", "messages = 1\n")
         + "retry_backoff_millis = 5m\nmax_retry_backoff_millis = 5m\n")
-QUORUM = "queue_type = quorum\n[broker]\npolicies = yes\nbroker_version = {}.{}\n"
 # A body is the number of the attempt that succeeds. The guide's handler prints every attempt.
 FAILURE = "    assert open('attempts', 'rb').read().split().count(body) >= int(body)"
 NEVER = 90
+
+
+def classic(entry):
+    """Return the entry with classic queues, whose bounds the team accepts."""
+    return ("; lilyq:ignore LQ001 the main queue stays far below its bounds\n"
+            + entry.replace("queue_type = quorum", "queue_type = classic"))
 
 
 class Service(Reader):
@@ -33,7 +38,7 @@ class Service(Reader):
 
     def __init__(self, shop, entry):
         super().__init__(shop)
-        self.write("lilyq.ini", entry.format(*broker.version()))
+        self.write("lilyq.ini", entry)
         self.prepare("lilyq apply")
         self.follow(HEADING, DONE, part=slice(1))
         self.write("consumer.py", SECTIONS[HEADING].files[0])
@@ -99,11 +104,11 @@ def retry_and_replay(shop, entry):
 
 
 def a_consumer_of_a_classic_entry(shop):
-    retry_and_replay(shop, QUICK)
+    retry_and_replay(shop, classic(QUICK))
 
 
 def a_consumer_of_a_quorum_entry(shop):
-    retry_and_replay(shop, QUICK + QUORUM)
+    retry_and_replay(shop, QUICK)
 
 
 def a_consumer_without_retries(shop):
@@ -116,7 +121,7 @@ def a_consumer_without_retries(shop):
 
 
 def a_consumer_keeps_properties(shop):
-    service = Service(shop, QUICK)
+    service = Service(shop, classic(QUICK))
     kept = {"delivery_mode": 2, "message_id": "m", "content_type": "application/json"}
     counts = {91: "many", 92: -1, 93: None, 94: [1], 95: 2, 96: 2**40}
     for number, count in counts.items():
@@ -131,7 +136,7 @@ def a_consumer_keeps_properties(shop):
 
 
 def a_consumer_records_the_failure(shop):
-    service = Service(shop, QUICK)
+    service = Service(shop, classic(QUICK))
     monitor = "lilyq dlq list --scan 9 --fail-older"
     with service.running():
         service.send(NEVER, timestamp=1)
@@ -173,25 +178,25 @@ def check_refused_retries(service):
 
 
 def a_consumer_with_a_full_bucket(shop):
-    service = Service(shop, SLOW)
+    service = Service(shop, classic(SLOW))
     service.fill(BUCKET)
     check_refused_retries(service)
 
 
 def a_consumer_with_a_full_quorum_bucket(shop):
-    service = Service(shop, SLOW + QUORUM)
+    service = Service(shop, SLOW)
     service.fill(BUCKET)
     check_refused_retries(service)
 
 
 def a_consumer_with_a_missing_bucket(shop):
-    service = Service(shop, SLOW)
+    service = Service(shop, classic(SLOW))
     service.channel.queue_delete(BUCKET)
     check_refused_retries(service)
 
 
 def a_consumer_with_a_missing_exchange(shop):
-    service = Service(shop, SLOW)
+    service = Service(shop, classic(SLOW))
     service.channel.exchange_delete("orders.retry.v2")
     service.send(NEVER)
     with service.running() as process:

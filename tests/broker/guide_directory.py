@@ -11,7 +11,7 @@ from guide_routes import LIMITS, SUBSCRIBER
 
 ROUTES, RECIPE = (text for heading, text in guide_text.page_blocks("lilyq-definitions.5")
                   if heading == "Definitions beside entries")
-WITHOUT_SECTIONS = "[broker]\nowner = mail\n" + SUBSCRIBER[SUBSCRIBER.index("; lilyq:ignore"):]
+WITHOUT_SECTIONS = "[broker]\nowner = mail\n" + SUBSCRIBER[SUBSCRIBER.index("[queue:"):]
 QUEUE, DLQ = "mail.invoices", "mail.invoices.dlq.v2"
 # For each command, in this order: the arguments before the directory, and a part of the output.
 RUNS = {

@@ -58,9 +58,11 @@ def the_same_event_from_a_topic_exchange(shop):
 
 def the_same_event_as_another_entry(shop):
     reader = Reader(shop)
-    theirs = ("[broker]\nowner = ledger\n[queue:ledger.invoices]\nexchange_name = ledger\n"
-              f"routing_key = invoice.paid\nretry_attempts = 3\n{LIMITS}")
-    reader.write("ledger.ini", theirs.replace("name = ledger", "name = billing"))
+    theirs = ("[broker]\nowner = ledger\npolicy_name = ledger\n[queue:ledger.invoices]\n"
+              "exchange_name = ledger\nrouting_key = invoice.paid\nretry_attempts = 3\n"
+              f"queue_type = quorum\n{LIMITS}")
+    reader.write("ledger.ini",
+                 theirs.replace("exchange_name = ledger", "exchange_name = billing"))
     reader.prepare("lilyq apply ledger.ini")
     subscribe(reader)
     retry(reader, "billing", "ledger.invoices")
@@ -78,7 +80,7 @@ def the_same_event_as_another_entry(shop):
 def the_readme_s_further_bindings(shop):
     reader = Reader(shop)
     reader.write("lilyq.ini", "".join(SECTIONS["A first topology"].files))
-    reader.prepare("lilyq plan --fail-on warning && lilyq apply && lilyq diff")
+    reader.prepare("lilyq plan && lilyq apply && lilyq diff")
     for key in "order.placed", "eu.shop.refund", "invoice.paid":
         reader.publish(1, "amq.topic", key)
     assert reader.holds("orders.created") == [0, 0]

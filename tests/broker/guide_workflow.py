@@ -247,7 +247,7 @@ def a_history_of_twelve_commits(shop):
     # 10. A policy is added. It overrides the queue's own limit, which the team accepts.
     history.limit_by_policy(50)
     history.propose(3)
-    history.adapted = {"--fail-on warning": "--fail-on warning --ignore LQ035:orders"}
+    history.adapted = {"-o tree": "-o tree --ignore LQ035:orders"}
     history.deploy("set policy 'limit'")
     history.check()
 
@@ -266,7 +266,7 @@ def a_history_of_twelve_commits(shop):
     history.file["bindings"][0]["source"] = "shpo"
     history.commit()
     history.propose(3)
-    history.adapted["--fail-on warning"] += " --ignore LQ065"
+    history.adapted["-o tree"] += " --ignore LQ065"
     history.propose(4)
     assert "shpo" in history.summaries["preview"]
     history.prepare("git reset --hard HEAD^")

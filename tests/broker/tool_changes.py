@@ -19,10 +19,11 @@ FUNCTION = re.search(r"(?ms)^manifests\(\) .*?^}\n", "".join(DISPLAYS))[0]
 # What Kustomize's namePrefix does.
 ADD_PREFIX = "jq '.items[].metadata.name |= env.PREFIX + .'"
 TOOLS = ("terraform", "kubectl")
-# What a team runs that does not follow the steps, and for its first deployment.
+# What a team runs that does not follow the steps, and for its first deployment. Classic entries
+# with bounds have a finding.
 DEPLOY = {
-    "terraform": "lilyq plan -o terraform --policies > lilyq.tf.json && terraform apply",
-    "kubectl": "lilyq plan -o kubernetes --cluster rabbit --policies | "
+    "terraform": "lilyq plan -o terraform --fail-on never > lilyq.tf.json && terraform apply",
+    "kubectl": "lilyq plan -o kubernetes --cluster rabbit --fail-on never | "
                f"{ADD_PREFIX} | kubectl apply -f -"}
 SHORT, LONG = 8000, 300000  # delays in ms: sync waits for the first, and not for the second
 
@@ -48,15 +49,13 @@ class Team:
         if self.file.exists():
             self.file.rename(self.file.with_name("old.ini"))
         self.file.write_text(
-            f"[broker]\npolicy_name = {self.name}\nbroker_version = {broker.setting('VERSION')}\n"
+            f"[broker]\npolicy_name = {self.name}\n"
             + "".join(entry(name, **{"queue_type": self.queue_type, **keys})
                       for name, keys in entries.items()))
 
     def run(self, commands, succeeds=True):
         """Run shell commands, and return all that they print. `--yes` answers sync's question."""
         commands = FUNCTION + commands.replace("lilyq sync", "lilyq sync --yes")
-        if self.queue_type == "classic":
-            commands = commands.replace(" --policies", "")
         address = f"{broker.setting('USER')}@{broker.HOST}:{broker.setting('PORT')}"
         environment = {
             **os.environ, "OWNER": self.name,
@@ -114,7 +113,7 @@ def assert_in_service(neighbour):
     test.fill([3], "shop.dlx.v2", "mail")
     assert_receives(test, "mail", [1, 2])
     assert_receives(test, "mail.dlq.v2", [3])
-    neighbour.run("lilyq diff --policies")
+    neighbour.run("lilyq diff")
 
 
 def is_routed(test, exchange, key):
@@ -136,7 +135,7 @@ def every_change_keeps_retries_and_neighbour(test, tool, queue_type):
                 {"audit": retried(SHORT), **dict.fromkeys(new, retried(SHORT, "work"))})
     team.write(new)
     if tool == "terraform":
-        team.run("lilyq plan -o terraform --policies > lilyq.tf.json")
+        team.run("lilyq plan -o terraform --fail-on never > lilyq.tf.json")
     for number, step in enumerate((team.adopt, team.release, team.sync)):
         for name in new:
             test.fill([2 * number], "work", name)
@@ -244,7 +243,7 @@ def new_queues_stay_protected_when_the_operator_declares_again(test, count):
     for step in (sync_again, "kubectl rollout restart", team.take_over, team.take_over):
         team.run(step)
     assert not is_routed(test, "shop", names[0])
-    team.run('lilyq diff --owner "$OWNER" --policies')
+    team.run('lilyq diff --owner "$OWNER"')
 
 
 def control_loses_retries_and_neighbour_without_the_steps(test, tool):
@@ -275,9 +274,9 @@ def further_bindings_are_deployed(test, tool):
         team.file.read_text() + "[exchange:events]\ntype = topic\n"
         "[bindings:jobs]\nexchange_name = events\nrouting_keys = order.*, #.refund\n"
         "[bindings:jobs]\nexchange_name = billing\nrouting_keys = paid\n")
-    team.run("lilyq diff --policies", succeeds=False)
+    team.run("lilyq diff", succeeds=False)
     team.run(DEPLOY[tool])
-    team.run("lilyq diff --policies")
+    team.run("lilyq diff")
     routes = ("shop", "jobs"), ("events", "order.new"), ("events", "eu.refund"), ("billing", "paid")
     for number, route in enumerate(routes):
         test.fill([number], *route)
@@ -299,7 +298,7 @@ def names_repair_overwritten_policies(test):
         assert "'policy_name'" in team.run(DEPLOY["terraform"])
     assert protected() == {"mail"}
     for team in teams:
-        team.run("mv lilyq.ini.named lilyq.ini && lilyq apply --policies")
+        team.run("mv lilyq.ini.named lilyq.ini && lilyq apply")
     for team in teams:
         team.run(DEPLOY["terraform"])
         assert protected() == {"jobs", "mail"}

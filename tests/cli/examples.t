@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# The files that init, the demo and the documents show pass the check that they advise.
+# The files that init, the demo and the documents show pass the check of plan.
 # tests/broker/guide.t also runs the guides' own commands on them.
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
@@ -13,20 +13,22 @@ shown() {
 
 # passes NAME ARGUMENT...
 passes() {
-    run "$lilyq" plan -o tree --fail-on warning "${@:2}"
+    run "$lilyq" plan -o tree "${@:2}"
     is "$status$(grep -v 'not checked: the settings' "$err_file")" 0 "$1 passes"
 }
 
 is "$(grep -rlE 'fail-on (Cm )?error' "$root"/{README.md,cli,.mk/demo,man} |
     grep -vE 'lilyq-(upgrading|lint)\.7')" '' "nothing advises '--fail-on error'"
+is "$(grep -rlE 'fail-on,? (Cm )?warning|lilyq:ignore LQ001' "$root"/{README.md,.mk/demo,man})" '' \
+    'no example needs an option or a comment to be safe'
 
 forms=('' --full '--owner shop' '--full --owner shop')
 for form in "${forms[@]}"; do
     read -ra words <<<"$form"
     "$lilyq" init "${words[@]}" >init.ini
     passes "init $form" init.ini
-    sed -i 's/^retry_attempts.*/&\nqueue_type = quorum/; s/^;policies.*/policies = yes/' init.ini
-    passes 'and the quorum entry that it advises' init.ini
+    sed -Ei 's/^(queue_type =).*/\1 classic/; s/^(retention\S+ =).*/\1 9223372036854775807/' init.ini
+    passes 'and its classic entry without bounds' init.ini
 done
 
 awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" >readme.ini
@@ -48,7 +50,7 @@ END
 
 { shown lilyq-guide.7 '[queue:mail' && grep ^retention readme.ini; } >mail.ini
 passes "the guide's subscriber" mail.ini
-sed -n '/^; lilyq:ignore/,$p' mail.ini >entry.ini
+sed -n '/^\[queue:/,$p' mail.ini >entry.ini
 { sed s/mail/ledger/ entry.ini && shown lilyq-guide.7 '[bindings:ledger'; } >ledger.ini
 passes "the guide's other service" ledger.ini
 shown lilyq-definitions.5 '"billing"' >routes.json
@@ -66,13 +68,14 @@ for name in staging production; do
 done
 
 comment=$(sed -n 's/^\.Dl \(# lilyq:ignore\)/\1/p' "$root/man/lilyq-guide.7")
-sed "1c $comment" readme.ini >accepted.ini
+small_dlq='/dead_letter_max_messages/s/10000/100/'
+sed -e "1i $comment" -e "$small_dlq" readme.ini >accepted.ini
 passes "the guide's comment in INI" accepted.ini
 
 shown lilyq-lily.7 '[[rabbitmq' >lily.toml
 shown lilyq-lily.7 manage_external >lilyq.ini
 passes 'the service of lilyq-lily(7)'
-sed -i -e "1i $comment" -e '/queue_type\|topology_ownership/d' lily.toml
+sed -i -e "1i $comment" -e "$small_dlq" -e '/topology_ownership/d' lily.toml
 for form in "${forms[@]}"; do
     read -ra words <<<"$form"
     "$lilyq" init -q "${words[@]}" >lilyq.ini

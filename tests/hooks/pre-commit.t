@@ -58,10 +58,13 @@ fails() {
 }
 
 entries=$'[queue:orders]\nexchange_name = orders\nrouting_key = created\nretry_attempts = 3'
+entries+=$'\nqueue_type = quorum'
 for queue in main retry_bucket dead_letter; do
     entries+=$'\n'"retention.${queue}_max_messages = 1000"
     entries+=$'\n'"retention.${queue}_max_bytes = 1GiB"
 done
+without_findings=${entries/quorum/classic} # even with --no-policies
+without_findings=${without_findings/attempts = 3/attempts = 0}
 settings=$'[broker]\n'"management_url = http://$closed"
 invalid_toml=$'[[rabbitmq.topology.queues]]\nname = 1'
 definitions='{"queues": [{"name": "q", "arguments": {}}]}'
@@ -106,14 +109,16 @@ fails 'the file beside settings is checked' 'definitions.json:1: error: LQ' 'sho
 put config/app.toml "$invalid_toml"
 LILY_CONFIG_PATH=config/app.toml fails "Lily's variable counts" 'app.toml:2: '
 
-put shop/lilyq.ini "$entries"
-args='--fail-on, warning, -qo, github' fails 'options reach a subdirectory' \
+put shop/lilyq.ini "${entries/quorum/classic}"
+fails 'a warning fails' 'shop/lilyq.ini:5: warning: LQ001'
+put shop/lilyq.ini "${entries/quorum/classic}"
+args='--fail-on, note, -qo, github' fails 'options reach a subdirectory' \
     '::warning file=shop/lilyq.ini'
 mapfile -t flags < <("$lilyq" lint --help |
     sed -nE 's/^  (-., |    )(--[a-z-]+)(  .*)?$/\2/p' | grep -vxE -e '--(all-queues|insecure|help)')
 isnt "${#flags[@]}" 0 'lint has options without a value'
 for option in "${flags[@]}" --verb -iini --fail-on=error; do
-    put 'my queues.ini' "$entries"
+    put 'my queues.ini' "$without_findings"
     put shop/lilyq.ini '[queue:q'
     args="$option, my queues.ini" passes "only the file after $option is checked"
 done
@@ -145,7 +150,8 @@ fails 'broken and hazardous files fail' 'my broker/Definitions.JSON:1: ' \
 put definitions.json "$definitions"
 put broker.json '[]'
 args=broker.json fails 'a file of another name is always checked' broker.json:
-for option in '--fail-on, error' --fail-on=error '-q, --' "--ignore, \"LQ001:it's a *\""; do
+for option in '--fail-on, error' --fail-on=error '-q, --' \
+    "--fail-on=error, --ignore, \"LQ001:it's a *\""; do
     put 'my broker/definitions.json' "$definitions"
     put "-it's \$HOME/definitions.json" "$definitions"
     put $'two\nlines/definitions.json' "$definitions"

@@ -63,16 +63,17 @@ exits 0 'it has the public authorities for TLS'
 inside sh -c 'ls -d /usr/bin/lilyq /usr/bin/gcc /usr/bin/make /src /deb/*'
 is "$out" /usr/bin/lilyq 'it has no compiler, sources or package files'
 
-# --- plan, apply and diff --------------------------------------------------------
+# --- init, plan, apply and diff --------------------------------------------------
 
-queue orders.created >work/lilyq.ini
+inside lilyq init --owner shop
+cp "$out_file" work/lilyq.ini
 inside lilyq plan -o tree
 like "$status $out" '^0 .*orders\.created\.dlq' 'plan finds lilyq.ini in /work'
 inside lilyq diff
 exits 3 'diff finds that the broker lacks it'
 inside lilyq apply
 exits 0 'apply succeeds'
-is "$(queue_type orders.created)" classic 'the broker has the queue'
+is "$(queue_type orders.created)" quorum 'the broker has the queue'
 inside lilyq diff
 exits 0 'diff then finds nothing'
 
