@@ -32,7 +32,7 @@ static void renders_the_defaults(void **state)
     assert_non_null(strstr(page.text, "set_policy -p / --apply-to queues "
                                       "--priority 0 \\\n    "
                                       "lilyq-at-least-once "));
-    assert_null(strstr(page.text, "lilyq-dlq"));
+    assert_non_null(strstr(page.text, "{\"delivery-limit\": 65535}"));
     lilyq_free(run);
 }
 

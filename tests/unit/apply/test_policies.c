@@ -261,7 +261,7 @@ static void sets_policies_before_anything_is_declared(void **state)
     lilyq_free(run);
 }
 
-static void has_no_delivery_limit_for_a_broker_it_does_not_know(void **state)
+static void has_a_delivery_limit_unless_the_broker_is_old(void **state)
 {
     static const char *const versions[] = {"3.10.8", NULL, "unreadable"};
 
@@ -274,7 +274,7 @@ static void has_no_delivery_limit_for_a_broker_it_does_not_know(void **state)
         assert_int_equal(
             lilyq_apply(run, &managed, &with_policies, NULL, &report),
             LILYQ_OK);
-        assert_int_equal(report.policies.created, 1);
+        assert_int_equal(report.policies.created, i == 0 ? 1 : 2);
         assert_true((report.version != NULL) == (i == 0));
         lilyq_free(run);
     }
@@ -488,7 +488,10 @@ static void rejects_what_policies_do_not_go_with(void **state)
         {&unmanaged,
          {.policies = &defaults},
          "setting policies needs the management API: give its URL with "
-         "'--management-url', or as 'management_url' in [broker]"},
+         "'--management-url', or as 'management_url' in [broker]. Quorum "
+         "queues lose messages without policies; if you have no API, use "
+         "classic queues without bounds: set queue_type to classic, and each "
+         "retention key to 9223372036854775807"},
         {&managed,
          {.mode = LILYQ_NO_PREFLIGHT, .policies = &defaults},
          "setting policies needs a preflight"},
@@ -560,8 +563,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(sets_policies_before_anything_is_declared,
                                reset),
-        cmocka_unit_test_setup(
-            has_no_delivery_limit_for_a_broker_it_does_not_know, reset),
+        cmocka_unit_test_setup(has_a_delivery_limit_unless_the_broker_is_old,
+                               reset),
         cmocka_unit_test_setup(a_dry_run_sets_nothing, reset),
         cmocka_unit_test_setup(sets_nothing_where_a_declaration_would_conflict,
                                reset),

@@ -81,8 +81,8 @@ static void points_to_the_line_of_a_key_of_the_entry_itself(void **state)
 
 static void leaves_out_what_does_not_hold_for_the_version(void **state)
 {
-    static const enum lq_lint_code unknown[] = {LQ_LINT_DELIVERY_LIMIT_DLQ,
-                                                LQ_LINT_QUORUM_OVERSHOOT,
+    static const enum lq_lint_code unknown[] = {LQ_LINT_QUORUM_OVERSHOOT,
+                                                LQ_LINT_DELIVERY_LIMIT_DLQ,
                                                 LQ_LINT_DELIVERY_LIMIT_MAIN};
     static const enum lq_lint_code old[] = {LQ_LINT_QUORUM_TTL_VERSION,
                                             LQ_LINT_QUORUM_OVERSHOOT,
@@ -100,7 +100,7 @@ static void leaves_out_what_does_not_hold_for_the_version(void **state)
     report = judge(*state, &entry, 1, &before);
     assert_codes(&report, old, COUNT(old));
     report = judge(*state, &entry, 1, &oldest);
-    assert_codes(&report, &unknown[1], 1);
+    assert_codes(&report, unknown, 1);
 }
 
 static void allows_the_name_of_an_exchange_that_every_broker_has(void **state)

@@ -264,11 +264,11 @@ static void refuses_to_take_a_policy_from_another_topology(void **state)
     assert_needs(&scene, LQ_POLICY_UPDATE, LQ_POLICY_CREATE);
     assert_string_equal(
         scene.steps[0].conflict,
-        "also in force for queue 'theirs', which the plan does not have; use "
-        "'--policy-name' if the queue belongs to another topology, else first "
-        "delete the queue by a sync with '--no-policies --against FILE' and no "
-        "other policy option; to rename its entry instead, first apply the "
-        "former file with an owner, and keep that owner");
+        "also in force for queue 'theirs', which the plan does not have; set "
+        "'policy_name' in [broker] if the queue belongs to another topology, "
+        "else first delete the queue by a sync with '--no-policies --against "
+        "FILE' and no other policy option; to rename its entry instead, first "
+        "apply the former file with an owner, and keep that owner");
     assert_null(scene.steps[1].conflict);
 }
 

@@ -63,7 +63,7 @@ static void hardens_quorum_main_queues_and_buckets(void **state)
     const struct lq_own_policies policies =
         build(fixture, plan(fixture, &entry, 1), &wants);
 
-    assert_int_equal(policies.count, 1);
+    assert_int_equal(policies.count, 2);
     assert_int_equal(policies.list[0].kind, LQ_POLICY_AT_LEAST_ONCE);
     assert_string_equal(policies.list[0].name, "lilyq-at-least-once");
     assert_string_equal(policies.list[0].pattern,
@@ -112,8 +112,8 @@ static void limits_deliveries_only_where_the_broker_would(void **state)
         {{.broker = V4, .dlq_delivery_limit = 500}, 2, 500},
         {{.broker = V3_10}, 1, 0},
         {{.broker = V3_10, .dlq_delivery_limit = 500}, 1, 0},
-        {{.dlq_delivery_limit = 500}, 1, 0},
-        {{0}, 1, 0},
+        {{.dlq_delivery_limit = 500}, 2, 500},
+        {{0}, 2, 65535},
     };
     struct fixture *const fixture = *state;
     const struct lq_entry entry = quorum_at(1, "q");
@@ -203,7 +203,7 @@ static void rejects_names_that_need_quotes(void **state)
                         "digits, '.', '_' and '-', not 'a b'");
 }
 
-/* Every queue of every policy, in the topology's order and once. */
+/* For a version without a policy for DLQs: all others, in order and once. */
 static void assert_covered(const struct lq_own_policies *policies,
                            const struct lq_topology *topology)
 {
@@ -232,7 +232,7 @@ static void assert_covered(const struct lq_own_policies *policies,
 static void splits_where_a_pattern_would_be_too_long(void **state)
 {
     struct fixture *const fixture = *state;
-    const struct lq_policy_wants wants = {0};
+    const struct lq_policy_wants wants = {.broker = V3_10};
     struct lq_entry *const entries = many(fixture, 300, 60);
     const struct lq_topology *topology = NULL;
     struct lq_own_policies policies;
@@ -251,7 +251,7 @@ static void splits_where_a_pattern_would_be_too_long(void **state)
 static void splits_the_longest_possible_names(void **state)
 {
     struct fixture *const fixture = *state;
-    const struct lq_policy_wants wants = {0};
+    const struct lq_policy_wants wants = {.broker = V3_10};
     struct lq_entry entries[3];
     const struct lq_topology *topology = NULL;
     struct lq_own_policies policies;
@@ -277,7 +277,7 @@ static void splits_the_longest_possible_names(void **state)
 static void keeps_what_comes_before_an_entry_that_is_added(void **state)
 {
     struct fixture *const fixture = *state;
-    const struct lq_policy_wants wants = {0};
+    const struct lq_policy_wants wants = {.broker = V3_10};
     struct lq_entry *const entries = many(fixture, 300, 60);
     struct lq_own_policies before;
     struct lq_own_policies after;
