@@ -49,12 +49,18 @@ valid() {
 "$lilyq" plan new.ini >new.json
 "$lilyq" plan -i ini -o json - <new.ini >stdin.json
 same new.json stdin.json 'a plan can be saved'
+options=()
 for file in new.ini new.json; do
     run "$lilyq" diff --against "$file" new.ini
     exits 0 "nothing changes from $file"
+    # a saved plan has no settings of policies
+    if [[ $file == *.json ]]; then
+        options=(--no-policies)
+        run "$lilyq" diff --against "$file" "${options[@]}" new.ini
+    fi
     is "$out" '' 'and there is nothing to print'
     is "$err" "lilyq: no change: $file plans the same" 'and says so'
-    run "$lilyq" diff --against - new.ini <"$file"
+    run "$lilyq" diff --against - "${options[@]}" new.ini <"$file"
     exits 0 'nor from the same on standard input'
     is "$err" 'lilyq: no change: <stdin> plans the same' 'and says so'
 done
@@ -149,10 +155,12 @@ exchange-created billing.dlx.v2
 queue-created billing
 queue-created billing.dlq.v2
 binding-created billing
-binding-created billing.dlq.v2' 'a new entry is created'
+binding-created billing.dlq.v2
+own-policy-created lilyq-at-least-once
+own-policy-created lilyq-dlq' 'a new entry is created'
 is "$(jq -c '.source, .summary, .drift' <<<"$out")" \
     '{"kind":"plan","name":"old.ini","vhost":null,"broker_version":null}
-{"missing":6,"different":0,"unexpected":0,"shadowed":0,"unverified":0,"note":0}
+{"missing":8,"different":0,"unexpected":0,"shadowed":0,"unverified":0,"note":0}
 true' 'which the document counts'
 valid 'and matches its schema'
 run "$lilyq" diff --against new.ini -o json - <old.ini
@@ -161,7 +169,9 @@ exchange-orphaned billing.dlx.v2
 queue-orphaned billing
 queue-orphaned billing.dlq.v2
 binding-orphaned billing
-binding-orphaned billing.dlq.v2' 'and an entry that is removed leaves its resources behind'
+binding-orphaned billing.dlq.v2
+own-policy-orphaned lilyq-at-least-once
+own-policy-orphaned lilyq-dlq' 'and an entry that is removed leaves its resources behind'
 run "$lilyq" diff --against new.ini - <old.ini
 like "$out" "^no longer planned
 " 'under a separate heading'
@@ -246,19 +256,19 @@ awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" \
 sed 's/^retry_attempts = 3/retry_attempts = 5\nretry_backoff_millis = 3000/' \
     before.ini >lilyq.ini
 run "$lilyq" diff --against before.ini
-is "$err" 'lilyq: a change: 10 new, 6 left behind, compared with before.ini
+is "$err" 'lilyq: a change: 10 new, 1 changed, 6 left behind, compared with before.ini
 lilyq: to review the changes: lilyq sync --against before.ini' \
     'the last lines say what a change takes'
 
 # settings OLD NEW [OPTION...]: compares two files that differ only in these lines of [broker]
 settings() {
     local -r entry=$("$lilyq" init | sed '/^\[broker/,$d')
-    printf '[broker]\n%b\n%s\nqueue_type = quorum\n' "$1" "$entry" >old.ini
-    printf '[broker]\n%b\n%s\nqueue_type = quorum\n' "$2" "$entry" >new.ini
+    printf '[broker]\n%b\n%s\n' "$1" "$entry" >old.ini
+    printf '[broker]\n%b\n%s\n' "$2" "$entry" >new.ini
     run "$lilyq" diff --against old.ini "${@:3}" new.ini
 }
 
-on='policies = yes'
+on='policies = yes' off='policies = no'
 # shellcheck disable=SC2016 # lilyq resolves the reference
 reference='dlq_retention = ${env:KEEP}'
 export KEEP=1d
@@ -272,14 +282,16 @@ $on\ndlq_retention = 1d|$on\ndlq_retention = 24h||0|plans the same
 $on\ndlq_retention = 30d|$on||3|message-ttl was 2592000000 .30 d., is no longer set
 $on\ndlq_retention = 30d|$on\ndlq_retention = 1m|--dlq-retention 2d|0|plans the same
 $on\ndlq_retention = 30d|$on\ndlq_retention = 1m|--no-policies|0|plans the same
-dlq_retention = 30d|dlq_retention = 1m|--policies|3|message-ttl was
-dlq_retention = 30d|dlq_retention = 1m||0|plans the same
+$off\ndlq_retention = 30d|$off\ndlq_retention = 1m|--policies|3|message-ttl was
+$off\ndlq_retention = 30d|$off\ndlq_retention = 1m||0|plans the same
+dlq_retention = 30d|dlq_retention = 1m||3|message-ttl was
 $on|$on\npolicy_priority = 3||3|priority was 0, becomes 3
 $on|$on\ndlq_delivery_limit = 9||3|delivery-limit was .*, becomes 9
 $on|$on\npolicy_name = shop||3|2 new, 2 left behind
 policies = false|policies = true||3|a change: 2 new,
-$on|||3|a change: 2 left behind,
-$on||--no-policies|0|plans the same
+$on|||0|plans the same
+|$off||3|a change: 2 left behind,
+$on|$off|--no-policies|0|plans the same
 $on\n[broker:live]\ndlq_retention = 2d|$on\n[broker:live]\ndlq_retention = 1d|--env live|3|was 172800000
 $on\n$reference|$on\n$reference||0|plans the same
 $on\ndlq_retention = 2d|$on\n$reference||3|was 172800000 .2 d., becomes 86400000
@@ -297,7 +309,7 @@ like "$out" '^### lilyq diff: 2 new, 2 left behind.*! new: ' 'Markdown has the w
 settings '' '' -o markdown
 is "$out" '### lilyq diff: no change' 'also without a change'
 "$lilyq" plan -q old.ini >saved.json
-run "$lilyq" diff --against saved.json --policies new.ini
+run "$lilyq" diff --against saved.json new.ini
 has "$status $err" '0 lilyq: no change where verified' 'a saved plan has no settings of policies'
 echo '{"exchanges": [], "queues": [{"name": "a"}]}' >old.json
 jq '.lilyq_retire = ["b"]' old.json >new.json

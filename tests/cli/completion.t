@@ -109,7 +109,7 @@ for complete in bash_way zsh_way fish_way; do
         'json rabbitmqctl'
     completes 'formats of findings' 'lilyq lint -o ' \
         'github json junit sarif text'
-    completes 'severities' 'lilyq lint --fail-on ' 'error note warning'
+    completes 'severities' 'lilyq lint --fail-on ' 'error never note warning'
     completes 'one of several kinds' 'lilyq diff --fail-on mis' missing
     completes 'another one after a comma' 'lilyq diff --fail-on missing,d' \
         missing,different

@@ -11,7 +11,8 @@ reserve_port
 other=$closed
 reserve_port
 
-"$lilyq" init --full >plain.ini
+# Classic queues need no management API.
+"$lilyq" init --full | sed -E 's/^(queue_type|owner|policy_name) =/;&/' >plain.ini
 
 # broker LINE...: writes broker.ini, with these lines in [broker].
 broker() {
@@ -139,7 +140,7 @@ refuses 'knows the environments of the file' \
     "lilyq: --env: no environment is named 'live': there are 'staging' and 'qa'" \
     --env live broker.ini
 LILYQ_ENV=live run "$lilyq" plan -q -o tree broker.ini
-exits 0 'a plan that names no virtual host needs no environment'
+like "$status $err" "^2 .*no environment is named 'live'" 'so does a plan, which is checked for one'
 LILYQ_ENV=staging run "$lilyq" plan -o definitions broker.ini
 has "$err" "vhost 'five', from" 'one that does takes that of the environment'
 

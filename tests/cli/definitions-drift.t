@@ -58,7 +58,7 @@ holds "bind(\"in\"; \"queue\"; $main)" lilyq.ini d.json
 is "$(verdict lilyq.ini d.json)" '3 binding-extra' "a file's exchange may not feed an entry unplanned"
 
 holds 'queue("stray") | exchange("lost") | bind("lost"; "queue"; "stray") | queue("lilyq.lock.a")
-    | .policies = [{name: "old", pattern: "^stray", definition: {"max-length": 1}}]' lilyq.ini
+    | .policies += [{name: "old", pattern: "^stray", definition: {"max-length": 1}}]' lilyq.ini
 is "$(verdict lilyq.ini)" 0 'strays beside entries are not mentioned'
 is "$(verdict --owns-vhost lilyq.ini)" \
     '0 binding-unplanned exchange-unplanned policy-unplanned queue-unplanned' \
@@ -102,7 +102,7 @@ run "$lilyq" diff --against light.json -o json heavy.json
 is "$(jq -c '[.findings[].advice | contains("delete every binding")]' <<<"$out")" '[true,true]' \
     'a change of weight comes with the order of its steps'
 run "$lilyq" plan light.json heavy.json
-like "$status $err" '^0 .*keeps one weight for a destination' 'two weights are a warning'
+like "$status $err" '^3 .*warning: .*keeps one weight for a destination' 'two weights are a warning'
 
 # with_policy NAME APPLY-TO DEFINITION: a jq filter that adds a policy for all names
 with_policy() {

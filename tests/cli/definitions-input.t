@@ -15,7 +15,7 @@ cat >d.json <<'END'
  "policies": [{"name": "p", "vhost": "shop", "pattern": "^a", "definition": {"max-length": 5}}]}
 END
 
-run "$lilyq" plan -o tree d.json
+run "$lilyq" plan -o tree --fail-on error d.json
 is "$out" 'exchange in (topic)
   -> queue a: a.#
 exchange dead (fanout)
@@ -50,8 +50,8 @@ jq 'def bind(from; kind; to): {source: from, destination_type: kind, destination
 jq '.vhosts = [{name: "shop"}] | .users[0].tags = []' d.json >plain.json
 for options in -q '-q --whole-file'; do
     read -ra words <<<"$options"
-    is "$("$lilyq" plan "${words[@]}" -o definitions export.json 2>&1)" \
-        "$("$lilyq" plan "${words[@]}" -o definitions plain.json 2>&1)" \
+    is "$("$lilyq" plan "${words[@]}" --fail-on never -o definitions export.json 2>&1)" \
+        "$("$lilyq" plan "${words[@]}" --fail-on never -o definitions plain.json 2>&1)" \
         "plan $options skips lilyq's own objects in an export"
     run "$lilyq" diff "${words[@]}" --against export.json plain.json
     is "$status $out" '0 ' 'and an earlier file has none of them'
@@ -95,7 +95,7 @@ done
 run "$lilyq" plan - < <(sed 's/1e3}}]/1e3}},\n]/' d.json)
 has "$err" "<stdin>:7:1: JSON allows no comma before ']'" 'a comma too many is named'
 # shellcheck disable=SC2016 # it is meant for envsubst
-run "$lilyq" plan - < <(sed 's/"a"/"${QUEUE}"/' d.json)
+run "$lilyq" plan --fail-on error - < <(sed 's/"a"/"${QUEUE}"/' d.json)
 like "$status $err" "^0 <stdin>:4: warning: queue '..QUEUE.': a template or variable is not replaced" \
     'a template that was not expanded is a warning'
 
@@ -135,7 +135,7 @@ has "$out" 'file=new.json,line=4' 'annotations have the line of the object'
 
 "$lilyq" init >entries.ini
 "$lilyq" plan entries.ini d.json >plan.json 2>/dev/null
-run "$lilyq" diff --against plan.json entries.ini d.json
+run "$lilyq" diff --against plan.json entries.ini d.json --no-policies
 is "$status $out" '0 ' 'a saved plan keeps entries and definitions'
 reserve_port
 run "$lilyq" apply --url "amqp://$closed" plan.json entries.ini new.json
@@ -168,7 +168,7 @@ beside_entries() {
     done
 }
 mkdir both
-"$lilyq" init -q | sed '/^\[queue:/a queue_type = quorum' >both/lilyq.ini
+"$lilyq" init -q | sed '/^owner/d' >both/lilyq.ini
 beside_entries '{"bindings": [{"source": "in", "destination": "orders.created"}]}' permissions
 beside_entries '{"exchanges": [], "queues": [{"name": "a"}]}' alerts permissions
 beside_entries '{"policies": [{"name": "p", "pattern": ".", "definition": {"max-length": 9}}]}' \
@@ -190,7 +190,7 @@ like "$status $err" '^2 both/more.json:1' 'an invalid file is still refused'
 mkdir bare
 cp d.json bare/definitions.json
 cd bare || bail_out 'no folder'
-run "$lilyq" plan -o tree
+run "$lilyq" plan -o tree --fail-on never
 like "$status $out" '^0 exchange in' 'without entry files, definitions.json is the input'
 for command in apply diff migrate 'sync --dry-run' 'prune --dry-run'; do
     read -ra words <<<"$command"
@@ -202,7 +202,7 @@ like "$status $err" '^2 .*name a file' 'but it is not compared with itself'
 run "$lilyq" alerts
 like "$status $err" '^2 .*no lilyq.ini here' 'and is no input for a command that needs entries'
 printf '[broker]\nconfirm = yes\n[broker:live]\nurl = amqp://%s/shop\n' "$closed" >lilyq.ini
-run "$lilyq" plan -o tree
+run "$lilyq" plan -o tree --fail-on never
 like "$status $out" '^0 exchange in' 'it is also the input beside a lilyq.ini without entries'
 for command in apply diff migrate 'sync --dry-run' 'prune --dry-run'; do
     read -ra words <<<"$command"

@@ -26,7 +26,7 @@ queue_type = quorum
 INI
 
 # A broker's export has every list.
-"$lilyq" plan -o definitions | jq '. + {policies: [], parameters: []}' >all.json
+"$lilyq" plan -o definitions | jq '. + {parameters: []}' >all.json
 
 # changed FILTER [ARGUMENT...]: compares with the definitions after this change.
 changed() {
@@ -37,7 +37,7 @@ changed() {
 run "$lilyq" diff --definitions all.json
 exits 0 'what is declared as planned is in sync'
 is "$out" '' 'and there is nothing to print'
-is "$err" "lilyq: in sync: all.json vhost '/' holds what is planned; policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync: all.json vhost '/' holds what is planned" \
     'and the summary says so'
 
 changed 'del(.queues[1, 2]) | .queues[0].arguments["x-max-length"] = "1000"
@@ -54,7 +54,7 @@ is "$out" "orders.created
 What to do
   ~ 1 queue: a queue cannot be changed in place, so sync has to replace it: stop its consumers first" \
     'the text has every difference, by logical queue'
-is "$err" "lilyq: drift: 5 missing, 2 different; compared with changed.json vhost '/'; policies were not compared ('--policies')
+is "$err" "lilyq: drift: 5 missing, 2 different; compared with changed.json vhost '/'
 lilyq: to review the changes: lilyq sync" \
     'and the summary counts them'
 
@@ -69,7 +69,7 @@ is "$(grep -c '^  + [eqb]' <<<"$out")" 19 '--verbose prints a line for each'
 changed 'del(.queues[0])' --fail-on different
 exits 0 'findings that --fail-on does not name are no drift'
 has "$out" "+ queue 'orders.created'" 'but it is printed'
-is "$err" "lilyq: no drift that counts: 1 missing; compared with changed.json vhost '/'; policies were not compared ('--policies')" \
+is "$err" "lilyq: no drift that counts: 1 missing; compared with changed.json vhost '/'" \
     'and counted'
 changed 'del(.queues[0])' --fail-on different,missing
 exits 3 '--fail-on takes several kinds'
@@ -77,7 +77,7 @@ changed 'del(.queues[0].durable)'
 exits 0 'what the source does not show is no drift'
 has "$out" "? queue 'orders.created': durable is not shown, plan says true" \
     'but is reported'
-is "$err" "lilyq: in sync where verified: 1 unverified; compared with changed.json vhost '/'; policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync where verified: 1 unverified; compared with changed.json vhost '/'" \
     'and counted'
 changed 'del(.queues[0].durable)' --fail-on unverified
 exits 3 'unless --fail-on says that it is'
@@ -92,7 +92,8 @@ hasnt "$out" "
 changed 'del(.bindings)' -v
 is "$(grep -c '^  ? binding .*: not shown$' <<<"$out")" 7 \
     '--verbose prints each'
-changed 'del(.bindings)' -o json
+gap=(--fail-on 'missing,different,unexpected,shadowed')
+changed 'del(.bindings)' -o json "${gap[@]}"
 exits 0 'a missing part is not shown'
 is "$(jq -c '[.summary, .drift, .source]' <<<"$out")" \
     '[{"missing":0,"different":0,"unexpected":0,"shadowed":0,"unverified":8,"note":0},false,{"kind":"definitions","name":"changed.json","vhost":"/","broker_version":null}]' \
@@ -105,6 +106,27 @@ is "$(jq -c '.findings[]' <<<"$out")" \
 
 cp "$out_file" document.json
 
+# Bindings that cannot be compared.
+for quiet in '' -q; do
+    changed 'del(.bindings)' $quiet
+    exits 3 "diff $quiet fails for an export without bindings"
+    like "$err" "7 bindings not compared: .*'--management-url'.*'--definitions'.*'${gap[*]}'\$" \
+        'and names the ways out'
+done
+changed 'del(.bindings)' "${gap[@]}"
+is "$status $(grep -c 'not compared' "$err_file")" '0 0' 'the advised option accepts the gap'
+changed 'del(.bindings, .queues[0])' "${gap[@]}"
+exits 3 'but no drift'
+while read -r format pattern; do
+    changed 'del(.bindings)' -o "$format"
+    like "$status $out" "^3 .*$pattern" "$format fails for the gap too"
+done <<'CASES'
+json "drift": true
+junit <failure
+github ::error
+markdown unverified
+CASES
+
 # Bindings of others.
 shared='.queues += [.queues[0] | .name = "audit" | .arguments = {}]
     | .bindings += [.bindings[0] | .destination = "audit"]'
@@ -116,7 +138,7 @@ sed '/^\[queue:orders/i ; lilyq:ignore LQ036 audit gets a copy' lilyq.ini >accep
 changed "$shared" accepting.ini
 exits 0 'unless a comment accepts it'
 is "$out" '' 'which is then not printed'
-is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; 1 accepted; policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; 1 accepted" \
     'but counted'
 changed "$shared" -o json accepting.ini
 is "$(jq -c '[.drift, .summary.unexpected, .findings, (.accepted[] | .code, .name // .destination, .reason)]' "$out_file")" \
@@ -168,7 +190,7 @@ exits 3 'an exchange that is left out, but bound to, is drift'
 has "$out" "~ exchange 'orders': internal is true, plan says false" \
     'since only internal ones are left out'
 changed 'del(.exchanges[].internal) | .rabbit_version = "4.3.6"'
-is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; policies were not compared ('--policies')" \
+is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned" \
     'so that the others are not'
 changed "$internal | .rabbit_version = \"4.0.5\""
 has "$out" "+ exchange 'orders'" 'earlier versions export all of them'
@@ -192,7 +214,7 @@ for case in suite:
 PYTHON
 cp "$out_file" report.xml
 run /usr/bin/python3 junit.py report.xml
-is "$out" "testsuite 2 1 1
+is "$out" "testsuite 3 1 1
 orders.created lilyq.ini 9
 failure queue-argument-different queue argument different
 queue-argument-different: queue 'orders.created': x-max-length is '<&>\\x01\\xef\\xbf\\xbf\\x0a' (string), plan says 1000 (integer)
@@ -200,15 +222,17 @@ a queue cannot be changed in place, so sync has to replace it: stop its consumer
 billing lilyq.ini 14
 skipped None property unverified
 property-unverified: queue 'billing': durable is not shown, plan says true
-to verify, use the management API ('--management-url')" \
+to verify, use the management API ('--management-url')
+policies None None" \
     'an XML parser reads it, whatever a broker holds'
 run "$lilyq" diff --definitions all.json -o junit
 exits 0 'a JUnit report of what is in sync'
 cp "$out_file" report.xml
 run /usr/bin/python3 junit.py report.xml
-is "$out" 'testsuite 2 0 0
+is "$out" 'testsuite 3 0 0
 orders.created lilyq.ini 9
-billing lilyq.ini 14' 'has a test for each logical queue'
+billing lilyq.ini 14
+policies None None' 'has a test for each logical queue, and one for the policies'
 
 changed '.queues[0].arguments["x-max-length"] = "100%\r\n::" | del(.queues[1:3])
     | del(.queues[3].durable)' -o github
@@ -308,20 +332,25 @@ billing
   ! queue 'billing': overflow is 'drop-head' by policy 'drop', plan says 'reject-publish'
   ! queue 'billing.dlq.v2': expires is 60000 (1 min) by operator policy 'it's', plan does not set it
 
+policies
+  ! policy 'lilyq-at-least-once': policy 'drop' of priority 1 is in force instead for queue 'billing'
+
 What to do
   ! 2 queues (such as 'orders.created.retry.v2.2000ms'): retries come back sooner than planned, and a classic bucket deletes those that the main queue has no room for: exclude the queue from the policy; to accept somebody else's policy, add its name to 'forget' of [broker]
   ! 2 queues (such as 'orders.created.dlq.v2'): the broker deletes the queue with its dead letters once nobody has read it for that long: exclude the queue from the policy; to accept somebody else's policy, add its name to 'forget' of [broker]
-  ! 1 queue ('billing'): a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish" \
+  ! 1 queue ('billing'): a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish
+  ! 1 policy: only one policy is in force for a queue: raise 'policy_priority' or '--priority', or exclude those queues from the other policy's pattern" \
     'and each change is printed, with the policy that causes it'
-is "$err" "lilyq: drift: 5 shadowed; compared with changed.json vhost '/'; policies were not compared ('--policies')" 'and counted'
-changed "del(.exchanges, .queues, .bindings | .[].vhost)
+is "$err" "lilyq: drift: 6 shadowed; compared with changed.json vhost '/'" 'and counted'
+changed "del(.exchanges, .queues, .bindings, .policies | .[].vhost)
     | .parameters += [$(operator_policy op '^billing$' '{"expires": 60000}') | .vhost = \"shop\"]"
 exits 3 'a virtual host that only an operator policy names is that of the file'
-is "$err" "lilyq: drift: 1 shadowed; compared with changed.json vhost 'shop'; policies were not compared ('--policies')" \
+is "$err" "lilyq: drift: 1 shadowed; compared with changed.json vhost 'shop'" \
     'and is reported'
 changed ".policies += [$(policy half '^billing$' '{"max-length": 1}' | jq -c '.priority = 1.5')]" -o json
 is "$(jq -c '.findings[] | [.code, .field, .planned, .actual, .policy, .in_place]' <<<"$out")" \
-    '["queue-shadowed","max-length",{"type":"integer","value":1000},{"type":"integer","value":1},{"name":"half","operator":false,"pattern":"^billing$","priority":"1.5"},true]' \
+    '["queue-shadowed","max-length",{"type":"integer","value":1000},{"type":"integer","value":1},{"name":"half","operator":false,"pattern":"^billing$","priority":"1.5"},true]
+["own-policy-shadowed",null,null,null,{"name":"half","operator":false,"pattern":"^billing$","priority":"1.5"},true]' \
     'the document has the policy'
 changed ".policies += [$(policy a '(' '{"max-length": 1}'), $(policy b '^billing$' '{"max-length": 1}' | jq -c '.priority = 2'),
     $(policy c 'billing' '{"max-length": 2, "x": 1}' | jq -c '.priority = 2'), $(policy d 'dlq' '{"federation-upstream-set": "all"}' | jq -c '.priority = 3')]"
@@ -345,8 +374,7 @@ exits 0 'and so may entries'
 run "$lilyq" diff --definitions - - <all.json
 exits 2 'but not both'
 is "$err" "lilyq: '-', standard input, can be named only once" 'and says so'
-jq '.exchanges[].vhost = "a/b%2F c" | .queues[].vhost = "a/b%2F c"
-    | .bindings[].vhost = "a/b%2F c"' all.json >one.json
+jq '.[][].vhost = "a/b%2F c"' all.json >one.json
 run "$lilyq" diff --definitions one.json
 exits 0 'the only virtual host of a file need not be named'
 has "$err" "one.json vhost 'a/b%2F c' holds" 'and is reported'
@@ -356,7 +384,7 @@ is "$err" "one.json: document must have the virtual host '/', but is about other
 lilyq: nothing compared" 'with one that it has'
 jq -s '{vhosts: [{name: "/"}, {name: "shop"}, {name: "a/b%2F c"}],
     exchanges: map(.exchanges[]), queues: map(.queues[]),
-    bindings: map(.bindings[]), policies: [], parameters: []}' all.json one.json >two.json
+    bindings: map(.bindings[]), policies: map(.policies[]), parameters: []}' all.json one.json >two.json
 run "$lilyq" diff --definitions two.json
 exits 2 'with several virtual hosts one must be chosen'
 is "$err" "two.json: document has several virtual hosts, such as '/' and 'shop': choose one with '--vhost'
@@ -477,7 +505,7 @@ is "$(grep '^  - [0-9]' <<<"$out" |
 mkdir readme && cd readme || exit
 awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" \
     >lilyq.ini
-"$lilyq" plan -o definitions | jq '. + {policies: [], parameters: []}
+"$lilyq" plan -o definitions | jq '. + {parameters: []}
     | del(.bindings[] | select(.source == "orders"))' >export.json
 sed -n '/^\$ lilyq diff$/,/^```$/{/^[`$]/d; /^$/d; s/with http[^ ]*/with export.json/; p}' \
     "$root/README.md" >want

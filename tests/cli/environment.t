@@ -7,7 +7,7 @@
 # shellcheck disable=SC2016 # lilyq expands ${env:...}, not the shell
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
-"$lilyq" init | sed '/^\[broker\]/,/^$/d' >entries.ini
+"$lilyq" init | sed '/^\[broker\]/,$d' >entries.ini
 cat >broker.ini <<'END'
 [broker:staging]
 url = amqp://u@localhost:5/shop?heartbeat=5, amqp://u@localhost:6/shop

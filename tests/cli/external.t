@@ -74,7 +74,7 @@ like "$status $err" "^2 .*'shop' cannot be framework_managed" 'so does an exchan
 entry mail "$ownership" "${dead[@]}" 'renamed_from = "post"' | sed '1d; 2s/.*/[queue:mail]/' >renamed.ini
 run "$lilyq" plan renamed.ini
 like "$status $err" "^2 .*without '$key'" 'a rename of an external entry needs the key'
-run "$lilyq" plan renamed.ini lilyq.ini
+run "$lilyq" plan --fail-on error renamed.ini lilyq.ini
 exits 0 'and passes with it'
 
 # A queue that differs is drift only with the key.
@@ -123,11 +123,13 @@ is "$(advice LQ004)" 'give each entry a dead_letter_routing_key of its own' \
 
 rm lilyq.ini
 mkdir worker
+entry mail "$quorum" "$ownership" "${dead[@]}" | tee lily.toml >worker/lily.toml
+has "$(advice LQ016)" "'$key' in [broker] of lilyq.ini," 'advice names the file of a key'
+has "$(advice LQ016 worker)" 'of worker/lilyq.ini,' "that file is beside Lily's"
+has "$(LILY_CONFIG_PATH=worker/lily.toml advice LQ016)" 'of lilyq.ini,' 'or where a run without files reads it'
+has "$(advice LQ016 lily.toml two.ini)" 'of two.ini,' 'or has the section already'
 entry mail '# lilyq:ignore LQ999 why' 'durable = true' | tee lily.toml >worker/lily.toml
-has "$(advice LQ001)" "use $quorum with 'policies = yes' in [broker] of lilyq.ini," 'advice is TOML, and names the file'
-has "$(advice LQ001 worker)" 'of worker/lilyq.ini,' "that file is beside Lily's"
-has "$(LILY_CONFIG_PATH=worker/lily.toml advice LQ001)" 'of lilyq.ini,' 'or where a run without files reads it'
-has "$(advice LQ001 lily.toml two.ini)" 'of two.ini,' 'or has the section already'
+has "$(advice LQ001)" "use $quorum," 'advice is TOML'
 has "$(advice LQ030)" "'# lilyq:ignore" 'an advised comment is TOML'
 entry news | sed '1d; 2s/.*/[queue:news]/' >news.ini
 run "$lilyq" lint news.ini lily.toml
@@ -139,7 +141,7 @@ has "$err" "'management_url' in [broker] of lilyq.ini" 'apply names the file for
 run "$lilyq" export --to-quorum lily.toml
 has "$err" "$quorum" 'export advises TOML'
 KEY='mail.*' entry mail >lily.toml
-run "$lilyq" plan
+run "$lilyq" apply --url "amqp://$closed"
 has "$err" $'LQ044 REASON\' above the line\n' 'a name in TOML keeps its quotes'
 entry amq.mail >lily.toml
 has "$(advice LQ017)" "$ownership, dead_letter_exchange and dead_letter_routing_key" \

@@ -13,7 +13,7 @@ files=(plan.json tree.txt definitions.json graph.dot graph.mmd)
 for input in "$root"/tests/data/plan/*/input.ini; do
     folder=${input%/*}
     for i in "${!formats[@]}"; do
-        run "$lilyq" plan -o "${formats[i]}" "$input"
+        run "$lilyq" plan --fail-on never -o "${formats[i]}" "$input"
         exits 0 "${folder##*/} is planned as ${formats[i]}"
         same "$out_file" "$folder/${files[i]}" \
             "${folder##*/} as ${formats[i]} is to the byte as expected"
@@ -24,7 +24,7 @@ for file in "$root"/tests/data/plan/*/{kubernetes,terraform}.json; do
     folder=${file%/*} format=${file##*/} cluster=()
     format=${format%.json}
     [[ $format != kubernetes ]] || cluster=(--cluster rabbit)
-    run "$lilyq" plan -o "$format" "${cluster[@]}" "$folder/input.ini"
+    run "$lilyq" plan --fail-on never -o "$format" "${cluster[@]}" "$folder/input.ini"
     exits 0 "${folder##*/} is planned for $format"
     same "$out_file" "$file" \
         "${folder##*/} for $format is to the byte as expected"
@@ -55,7 +55,7 @@ for input in "$root"/tests/data/plan/*/input.ini; do
     done
 done
 
-run "$lilyq" plan "$root/tests/data/plan/documented/input.ini"
+run "$lilyq" plan --fail-on never "$root/tests/data/plan/documented/input.ini"
 same "$out_file" "$root/tests/data/plan/documented/plan.json" \
     'JSON is what is printed unless another format is asked for'
 
@@ -63,12 +63,12 @@ run "$lilyq" permissions "$root/tests/data/plan/documented/input.ini"
 same "$out_file" "$root/tests/data/plan/documented/permissions.json" \
     'and so it is for permissions'
 
-run "$lilyq" plan -o definitions --vhost 'shop "a"' \
+run "$lilyq" plan --fail-on never -o definitions --vhost 'shop "a"' \
     "$root/tests/data/plan/shared/input.ini"
 is "$(jq -c '[.[][].vhost] | unique' "$out_file")" '["shop \"a\""]' \
     'every object of a definitions file is in the vhost asked for'
 
-run "$lilyq" plan -o definitions --vhost $'a\xff' \
+run "$lilyq" plan --fail-on never -o definitions --vhost $'a\xff' \
     "$root/tests/data/plan/plain/input.ini"
 exits 2 'a vhost that is not UTF-8 is refused'
 is "$out" '' 'and nothing is printed'

@@ -172,7 +172,7 @@ is "$(jq -r '.logical_queues[0] | .name, .exchange, .routing_key' \
 run "$lilyq" plan -q -o definitions
 is "$(jq -r '.queues[0].name' "$out_file")" "$queue" \
     'and so it does from definitions'
-jq '. + {policies: [], parameters: []}' "$out_file" >same.json
+jq '. + {parameters: []}' "$out_file" >same.json
 run "$lilyq" diff --definitions same.json
 exits 0 'which are what is planned'
 run "$lilyq" plan -q

@@ -365,6 +365,17 @@ queue invoices-dlq
 binding events paid invoices
 END
 
+# --- the name of lilyq's policies ----------------------------------------------
+
+"$lilyq" plan -q --fail-on never -o definitions --policy-name shop orders.ini >named.json
+import named.json
+has "$out" $'\n[broker]\npolicy_name = shop\n' "the name of lilyq's policies is kept"
+cp "$out_file" named.ini
+run "$lilyq" diff --definitions named.json named.ini
+exits 0 'so that the file plans those that exist'
+import named.json --queue orders.created
+hasnt "$out" policy_name 'unless they are those of other entries'
+
 # --- what cannot be imported ---------------------------------------------------
 
 # refuses NAME MESSAGE OPTION...
@@ -402,7 +413,7 @@ refuses 'a vhost without queues' "none.json: vhost '/' has no queues" --definiti
 refuses 'a vhost that is not there' "orders.json: document must have the virtual host 'shop', but is about others, such as '/': choose one with '--vhost'" \
     --definitions orders.json --vhost shop
 head -c 1000 orders.json >cut.json
-refuses 'a truncated export' "cut.json:11:126: premature end of input" --definitions cut.json
+refuses 'a truncated export' "cut.json:11:14: premature end of input" --definitions cut.json
 jq 'del(.bindings)' orders.json >part.json
 refuses 'an export without bindings' "part.json: definitions must have 'bindings' to import from them" \
     --definitions part.json

@@ -27,8 +27,58 @@ is "$out" 'orders.created
 "$lilyq" init >short.ini
 ok 'without --full, the file fits a screen' awk 'NR > 24 || length > 80 { exit 1 }' short.ini
 is "$("$lilyq" plan short.ini)" "$("$lilyq" plan)" 'and plans the same'
-run "$lilyq" lint --fail-on warning short.ini
-exits 0 'and passes lint without a warning'
+
+mkdir lily
+printf '%s\n' '[[rabbitmq.topology.queues]]' {name,exchange_name,routing_key}' = "a"' 'queue_type = "quorum"' \
+    retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' >lily/lily.toml
+mkdir shop
+for directory in shop lily; do
+    for full in '' --full; do
+        cd "$directory" || bail_out "no $directory"
+        "$lilyq" init -q $full >../made.ini && mv ../made.ini lilyq.ini
+        is "$(grep -E '^(owner|policy_name) =|lilyq:ignore' lilyq.ini | sort | xargs)" \
+            "owner = $directory policy_name = $directory" \
+            "init $full in $directory names owner and policies, and ignores nothing"
+        run "$lilyq" plan -o definitions
+        is "$status$err $(jq -r '.policies[].name' "$out_file" | xargs)" \
+            "0 lilyq-$directory-at-least-once lilyq-$directory-dlq" 'plan passes it in silence, with policies'
+        run "$lilyq" lint
+        exits 0 'and so does lint'
+        rm lilyq.ini && cd "$tmp" || exit
+    done
+done
+
+# init_in DIRECTORY [OPTION...]
+init_in() {
+    mkdir -p -- "$1"
+    run env -C "./$1" "$lilyq" init "${@:2}"
+}
+
+hundred=$(printf 'a%.0s' {1..100})
+while IFS='|' read -r directory owner; do
+    init_in "$directory"
+    is "$status $(sed -n 's/^\(owner\|policy_name\) = //p' "$out_file" | xargs)" "0 $owner $owner" \
+        "the directory '${directory:0:20}' gives the owner '${owner:0:20}'"
+    cp "$out_file" named.ini
+    run "$lilyq" plan -o definitions named.ini
+    is "$status$err" 0 'which plan accepts'
+done <<END
+Shop_2.0|Shop_2.0
+my  shop (old)|my-shop-old
+bücher|b-cher
+ a;b#c |a-b-c
+.hidden|.hidden
+-dash|-dash
+${hundred}bc|$hundred
+END
+for directory in 日本 ' '; do
+    init_in "$directory"
+    like "$status $out$err" "^2 lilyq: .*'--owner'" "the directory '$directory' gives no owner"
+    init_in "$directory" --owner shop
+    has "$status $out" $'\nowner = shop\n' 'and the option names one'
+done
+run env -C / "$lilyq" init
+like "$status $out$err" "^2 lilyq: .*'--owner'" 'nor does the root'
 
 # Keys and their help, as `lilyq keys` lists them.
 while read -r count key; do
@@ -37,13 +87,16 @@ done < <("$lilyq" keys | awk '/^  [a-z]/ && $1 != "name" { print $1 }' | sort | 
 is "$(grep -c '^\[queue:orders.created\]$' lilyq.ini)" 1 \
     'the name is in the header'
 
-# Every key after a ';' has its default or an example, so it can be enabled.
-sed 's/^;\([[a-z]\)/\1/' lilyq.ini >all.ini
+# Every key after a ';' has its default or an example, so it can be enabled. Only
+# classic queues have priorities.
+sed '/^;max_priority/!s/^;\([[a-z]\)/\1/' lilyq.ini >all.ini
 run "$lilyq" plan -o tree all.ini
 exits 0 'plans with every key switched on'
 has "$out" $'exchange events (topic)\n  -> queue orders.created: order.*' 'the further bindings too'
-is "$(grep -v "has no effect without 'policies = yes'" "$err_file")" '' \
-    'with no warning but that the policies are off'
+is "$err" '' 'without a warning'
+sed 's/^;max_priority/max_priority/; s/^queue_type.*/queue_type = classic/' lilyq.ini >classic.ini
+run "$lilyq" plan --fail-on error classic.ini
+exits 0 'and with priorities, if the queues are classic'
 sed '/^\[/!s/^\([a-z].*\)/;\1/' lilyq.ini >none.ini
 run "$lilyq" plan none.ini
 exits 2 'does not plan with every key switched off'

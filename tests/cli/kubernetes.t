@@ -13,11 +13,11 @@ policies=(--policies --broker-version 4.0 --dlq-retention 7d --priority 3)
 for folder in "$root"/tests/data/plan/*; do
     case=${folder##*/}
     [[ $case != overflow ]] || continue # see below
-    run "$lilyq" plan -q -o kubernetes --cluster rabbit --vhost 'a "b"' \
+    run "$lilyq" plan -q --fail-on never -o kubernetes --cluster rabbit --vhost 'a "b"' \
         "${policies[@]}" "$folder/input.ini"
     exits 0 "$case has manifests"
     cp "$out_file" "$case.json"
-    "$lilyq" plan -q -o definitions --vhost 'a "b"' "${policies[@]}" \
+    "$lilyq" plan -q --fail-on never -o definitions --vhost 'a "b"' "${policies[@]}" \
         "$folder/input.ini" | jq -S . >definitions.json
     jq -S -f "$root/tests/lib/kubernetes.jq" "$case.json" >meant.json
     same meant.json definitions.json "$case means the same as its definitions"
@@ -29,7 +29,7 @@ run "$root/tests/lib/check_plans" "$lilyq" \
     ./punctuation.json ./quorum.json ./external.json
 exits 0 'the custom resource definitions accept every manifest'
 
-run "$lilyq" plan -q -o kubernetes --cluster rabbit --deletion-policy retain \
+run "$lilyq" plan -q --fail-on never -o kubernetes --cluster rabbit --deletion-policy retain \
     "${policies[@]}" "$root/tests/data/plan/quorum/input.ini"
 cp "$out_file" retain.json
 is "$(jq -c '[.items[] | [.kind, .spec.deletionPolicy]] | unique' retain.json)" \
@@ -59,7 +59,7 @@ END
 
 # named FILE KIND NAME: the name of the resource for the exchange or queue NAME.
 named() {
-    "$lilyq" plan -q -o kubernetes --cluster rabbit "$1" |
+    "$lilyq" plan -q --fail-on never -o kubernetes --cluster rabbit "$1" |
         jq -r --arg kind "$2" --arg name "$3" '.items[]
             | select(.kind == $kind and (.spec.name // .spec.destination) == $name)
             | .metadata.name'
@@ -93,7 +93,7 @@ has "$out" '"x-max-length": 9007199254740992,' 'numbers are exact'
 
 # refuses MESSAGE NAME ARGS...
 refuses() {
-    run "$lilyq" plan -q -o kubernetes "${@:3}"
+    run "$lilyq" plan -q --fail-on never -o kubernetes "${@:3}"
     exits 2 "$2"
     is "$out" '' 'and prints nothing'
     is "$err" "$1" 'but says why in one line'

@@ -258,16 +258,16 @@ exits 3 'an error fails'
 has "$out" "rabbit.json: error: LQ048 queue 'work': " 'the text names the queue'
 has "$out" "'work' -> 'work.wait' -> 'work'" 'and the cycle'
 lint -o junit
-is "$(grep -c '<testcase' "$out_file") $(grep -c '<failure' "$out_file")" '4 2' \
+is "$(grep -c '<testcase' "$out_file") $(grep -c '<failure' "$out_file")" '4 3' \
     'JUnit has a test for each queue'
 lint -o github
 is "$(grep -c '^::.* file=rabbit.json' "$out_file")" 6 'GitHub gets each finding'
-lint -o sarif --ignore LQ048 --ignore 'LQ040,LQ052:*.dlq'
+lint -o sarif --fail-on error --ignore LQ048 --ignore 'LQ040,LQ052:*.dlq'
 exits 0 'accepted errors do not fail'
 is "$(jq -c '[.runs[0].results[] | select(.suppressions) |
     .locations[0].logicalLocations[0].name]' "$out_file")" \
     '["work","work.dlq","work.dlq"]' 'SARIF has them as suppressed'
-lint --ignore LQ040 --ignore LQ048:other
+lint --fail-on error --ignore LQ040 --ignore LQ048:other
 exits 3 'accepting a finding of another queue hides nothing'
 has "$out" "LQ032 'LQ048:other' is ignored" 'and is reported'
 lint --ignore LQ999 --ignore LQ048:
@@ -275,15 +275,16 @@ like "$status $out$err" "^2 .*'LQ999'.*'LQ048:'" 'all bad values are refused'
 run "$lilyq" lint rabbit.json --vhost / -o json
 is "$status $(jq -c '[.findings[] | .code, .queue]' "$out_file")" \
     "3 $(jq -c '[.findings[] | .code, .queue]' first.json)" 'the file may be the input'
-run "$lilyq" lint rabbit.json --ignore LQ040,LQ048
+run "$lilyq" lint rabbit.json --fail-on error --ignore LQ040,LQ048
 like "$status $out" '^0 rabbit.json:[0-9]+' 'findings then have lines, and can be accepted'
-"$lilyq" init | sed 's/^retry_attempts.*/&\nqueue_type = quorum/' >quorum.ini
+"$lilyq" init | sed 's/^policy_name.*/policies = no/' >quorum.ini
 run "$lilyq" lint rabbit.json quorum.ini -o junit
 like "$out" 'LQ016:.*LQ048:' 'entries beside it are checked too'
 run "$lilyq" lint quorum.ini
-like "$(wc -l <"$out_file") $out" "^3 .*'policies = yes'" "init's file as quorum gets one advice"
-echo 'policies = yes' >>quorum.ini
-run "$lilyq" lint quorum.ini --fail-on warning
+is "$(grep '^    ' "$out_file" | sort -u | cut -d , -f 1)" "    remove 'policies = no' from [broker]" \
+    "init's file without policies gets one advice"
+sed -i '/^policies = no/d' quorum.ini
+run "$lilyq" lint quorum.ini
 is "$status $(wc -l <"$out_file")" '0 1' 'which works'
 lint --only work
 exits 2 'so are options for entries'

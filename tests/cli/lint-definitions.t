@@ -78,7 +78,7 @@ cat >warned.json <<'END'
               {"name": "q", "pattern": "^c|^z[\\w-.]", "definition": {"expires": 5}}]}
 END
 run "$lilyq" plan warned.json
-is "$status $(grep -cE '^warned.json:[2-6]: warning' <<<"$err")" '0 5' 'plan warns of five lines'
+is "$status $(grep -cE '^warned.json:[2-6]: (warning|error)' <<<"$err")" '3 5' 'plan fails for five lines'
 finds '3 LQ063:3 LQ065:2 LQ065:4 LQ065:5 LQ065:6' 'each is a finding' \
     --fail-on warning warned.json
 unlike "$err" 'json:[0-9]' 'and not a warning as well'
@@ -95,7 +95,7 @@ cat >headers.json <<'END'
    {"source": "amq.match", "destination": "a", "arguments": {"kind": 4, "x-match": "all"}},
    {"source": "amq.topic", "destination": "a", "arguments": {"x-kind": 5}}]}
 END
-finds '0 LQ066:2 LQ066:3' 'a header with x- needs its own way to match' headers.json
+finds '3 LQ066:2 LQ066:3' 'a header with x- needs its own way to match' headers.json
 
 echo '{"queues": [{"name": "q", "arguments": {"x-max-length": "many"}}]}' >definitions.json
 reserve_port
@@ -117,6 +117,9 @@ like "$status $err" '^2 .*definitions.json:1: ' 'which the pre-commit hook leave
 hook lilyq-lint-definitions definitions.json headers.json
 like "$status $err" '^1 .*definitions.json:1: ' 'the hook for definitions fails if any file does'
 hook lilyq-lint-definitions headers.json
+exits 1 'for a warning too'
+echo '{"exchanges": [], "queues": [{"name": "a"}]}' >clean.json
+hook lilyq-lint-definitions clean.json
 exits 0 'and passes otherwise'
 printf '[broker]\nmanagement_url = http://%s\n' "$closed" >lilyq.ini
 run "$lilyq" lint

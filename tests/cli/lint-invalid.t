@@ -105,7 +105,7 @@ is "$status $out" '1 ' 'an unreachable broker is no invalid input'
 
 echo '{"exchanges": [{"name": "{0}}", "type": "x-random"}]}' >braces.json
 run "$lilyq" lint -o sarif braces.json
-like "$status $out" "^0 .*exchange '[{]{2}0[}]{4}'" 'SARIF doubles the braces of a finding'
+like "$status $out" "^3 .*exchange '[{]{2}0[}]{4}'" 'SARIF doubles the braces of a finding'
 sed -i s/x-random/wrong/ braces.json
 run "$lilyq" lint -o sarif braces.json
 like "$out" "invalid-input.*exchange '[{]{2}0[}]{4}'" 'and of an error'

@@ -34,7 +34,7 @@ END
 run "$lilyq" lint
 exits 3 'an error ends with 3'
 is "$out" "lilyq.ini:8: warning: LQ001 [queue:a] a message whose delay of 1000 to 4000 ms ends while the main queue is full (100000 messages or 1073741824 bytes) is lost: a classic bucket dead-letters it at most once, and the full queue refuses it
-    use queue_type = quorum with 'policies = yes' in [broker], or keep the main queue far from its bounds and say so in an ignore comment
+    use queue_type = quorum, or set retention.main_max_messages and retention.main_max_bytes to 9223372036854775807, which means no bound
 lilyq.ini:8: note: LQ041 [queue:a] a message whose headers the framework refuses reaches 'a.dlq.v2' without its delivery mode: it is not persistent, and a classic queue loses it when the broker restarts
     look at the dead letters before you restart the broker, or use queue_type = quorum, which keeps them
     the same applies to 1 more entry
@@ -54,13 +54,12 @@ is "$(grep -c LQ001 <<<"$out") $(grep -c '^    use queue_type' <<<"$out")" '2 1'
 sed 's/routing_key = k/&\nqueue_type = quorum/; s/routing_key = l/&\nqueue_type = quorum/' \
     twice.ini >quorum.ini
 run "$lilyq" lint --broker-version 3.10 quorum.ini
-is "$(grep -oE 'LQ[0-9]+ [^ ]+|^    the same.*' <<<"$out")" \
-    $'LQ002 [queue:a]\n    the same applies to 1 more entry' \
+is "$out" 'note: LQ033, LQ039: as for any quorum queue, see lilyq-lint(7)' \
     'a note that all quorum queues have is reported once'
-is "$err" 'lilyq: 0 errors, 0 warnings, 2 notes' 'but counted'
+is "$err" 'lilyq: 0 errors, 0 warnings, 4 notes' 'but counted'
 run "$lilyq" lint --broker-version 3.10 --fail-on note quorum.ini
-is "$(grep -oE 'LQ[0-9]+ [^ ]+|^    the same.*' <<<"$out")" \
-    $'LQ002 [queue:a]\nLQ002 [queue:b]' 'unless it fails'
+is "$(grep -oE 'LQ033 [^ ]+|^    the same.*' <<<"$out")" \
+    $'LQ033 [queue:a]\nLQ033 [queue:b]' 'unless it fails'
 {
     cat quorum.ini
     sed -n '/^\[queue:b/,$s/\(queue:\|_key = \).*/\1c/p' quorum.ini | sed 's/:c/:c]/'
@@ -68,8 +67,8 @@ is "$(grep -oE 'LQ[0-9]+ [^ ]+|^    the same.*' <<<"$out")" \
     echo 'retry_attempts = 1'
     echo 'exchange_name = orders'
 } >three.ini
-run "$lilyq" lint --broker-version 3.10 three.ini
-has "$out" $'\n    the same applies to 2 more entries' 'however many entries have it'
+run "$lilyq" lint - < <(grep -v ^queue_type three.ini)
+has "$out" $'\n    the same applies to 2 more entries' 'a common note counts the entries that have it'
 run "$lilyq" lint -o json twice.ini
 is "$(jq -c '[.findings[] | select(.code == "LQ001").advice] |
     [length, (unique | length)]' "$out_file")" '[2,1]' \
@@ -82,20 +81,20 @@ while read -r severity want; do
     run "$lilyq" lint --fail-on "$severity"
     exits "$want" "with --fail-on $severity, a warning ends with $want"
 done <<'END'
+never 0
 error 0
 warning 3
 note 3
 END
 run "$lilyq" lint
-exits 0 'a warning alone does not fail'
+exits 3 'a warning fails by default'
 run "$lilyq" lint --broker-version 4.3
 hasnt "$out" '(RabbitMQ' 'a known version is not mentioned'
 
-# Without its comment, the findings of the starter file are reported, and do not fail.
-"$lilyq" init --full | grep -v lilyq:ignore >starter.ini
+"$lilyq" init --full >starter.ini
 run "$lilyq" lint -o json starter.ini
 exits 0 'the starter file does not fail'
-is "$(codes "$out_file")" 'LQ001 LQ041' 'but shows what it may lose'
+is "$(codes "$out_file")" 'LQ015 LQ033 LQ039' 'and has only the notes of any quorum queue'
 
 for value in soon '' 4. 4.x v4.3 -4.3; do
     run "$lilyq" lint --broker-version="$value"
@@ -372,7 +371,8 @@ page=$root/man/lilyq-lint.7
     echo '; lilyq:ignore LQ041 not in the manual'
     sed -n '/^\.Bd -literal/,/^\.Ed/{/^\./d;p}' "$page"
     printf '%s\n' 'exchange_name = orders' 'routing_key = orders.created' \
-        'retry_attempts = 3' "$base"
+        'retry_attempts = 3' "$base" |
+        sed 's/\(main_max_.* = \).*/\19223372036854775807/; s/\(dead_letter_max_messages = \).*/\19999/'
 } >lilyq.ini
 run "$lilyq" lint -o json --fail-on note
 exits 0 'the comments of the manual suppress their findings'
@@ -433,11 +433,14 @@ run "$lilyq" lint -o json --definitions hard.json
 exits 0 'reads definitions'
 is "$(codes "$out_file")" 'LQ015 LQ033 LQ039' 'and knows the policies that lilyq prints'
 is "$err" "lilyq: warning: hard.json shows no operator policies: their effects are not checked
+lilyq: '--fail-on' counts only the warnings with a code
 lilyq: 0 errors, 0 warnings, 3 notes" 'and says what a file does not show'
 run "$lilyq" lint -q -o json --definitions - <hard.json
 is "$(codes "$out_file")" 'LQ015 LQ033 LQ039' 'from standard input too'
+# From here on, only the broker's policies count.
+printf '%s\n' '[broker]' 'policies = no' >>lilyq.ini
 run "$lilyq" lint -o json
-is "$(codes "$out_file")" 'LQ016 LQ002 LQ015' 'without a broker, it reports findings for all versions'
+is "$(codes "$out_file")" 'LQ002 LQ016 LQ015' 'without a broker, it reports findings for all versions'
 
 jq 'del(.policies, .bindings)' hard.json >now.json
 run "$lilyq" lint -o json --definitions now.json
@@ -485,7 +488,7 @@ is "$(grep -oE 'LQ01[56].*' <<<"$out")" \
 LQ015 [queue:orders.created] a message that is requeued or left unacknowledged more than 3 times (delivery-limit of policy 'limits') is sent to exchange 'orders.dlx.v2' by the broker itself, without the framework's headers; from RabbitMQ 4.3 on, a nack does not count (RabbitMQ 4.0 and later)" \
     "a limit below the broker's own is reported, with its source"
 policy cap '' '{"max-length": 1}'
-sed 's/orders\.created/orders.paid/' lilyq.ini >paid.ini
+sed 's/orders\.created/orders.paid/; /^\[broker/,$d' lilyq.ini >paid.ini
 run "$lilyq" lint --definitions now.json lilyq.ini paid.ini
 is "$(grep -oE 'LQ035 \[[^]]*|and [0-9]+ more of' <<<"$out" | xargs)" \
     'LQ035 [queue:orders.created and 4 more of LQ035 [queue:orders.paid and 4 more of' \
@@ -501,7 +504,7 @@ error: LQ040 [queue:orders.created] policy 'short' puts expires = 60000 in force
 # without those that every plan has
 grade() {
     policy graded '' "$1"
-    run "$lilyq" lint -o json --definitions now.json
+    run "$lilyq" lint -o json --fail-on error --definitions now.json
     is "$(codes "$out_file" | grep -oE 'LQ03[45]|LQ040' | paste -sd ' ')" "$2" \
         "a policy of $1 is graded by what it does"
     exits "$([[ $2 == *LQ034* || $2 == *LQ040* ]] && echo 3 || echo 0)" \
@@ -544,7 +547,7 @@ run "$lilyq" lint --definitions now.json
 is "$(grep -oE 'LQ038.*' <<<"$out")" \
     "LQ038 [queue:orders.created] policy 'ha' matches 'orders.created.dlq.v2', but is not applied to it: quorum queues do not support ha-mode, so none of its keys is in force" \
     'nor the other way round'
-for version in 3.10.8:LQ002 4.3.6:'LQ016 LQ002 LQ015'; do
+for version in 3.10.8:LQ002 4.3.6:'LQ002 LQ016 LQ015'; do
     jq --arg version "${version%%:*}" '.policies = [] |
         .rabbit_version = $version' hard.json >now.json
     run "$lilyq" lint -o json --definitions now.json
@@ -601,10 +604,7 @@ is "$out" '' 'and nothing is printed'
 run "$lilyq" lint --management-url "http://$closed"
 exits 1 'a broker that is not reached is a failure'
 like "$err" 'nothing checked$' 'and says so'
-{
-    printf '[broker]\nmanagement_url = http://%s\n' "$closed"
-    cat lilyq.ini
-} >there.ini
+sed "/^\[broker/a management_url = http://$closed" lilyq.ini >there.ini
 run "$lilyq" lint there.ini
 exits 0 'a broker that only [broker] names is not asked'
 
@@ -617,7 +617,7 @@ block() {
         on { print }
         $0 == fence { on = (++seen == n) }' "$root/README.md"
 }
-block ini 1 | grep -v lilyq:ignore >lilyq.ini
+block ini 1 | grep -v ^queue_type >lilyq.ini
 { "$lilyq" lint 2>&1; } >shown
 example lilyq-lint.1 'lilyq lint' >want
 same shown want 'the manual shows what is found in it'

@@ -8,17 +8,19 @@
 # write LINE...: two entries that share these defaults, from line 2 on.
 write() {
     printf '%s\n' '[defaults]' "$@" 'exchange_name = e' \
-        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7777' \
+        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7777777' \
         '[queue:a]' '[queue:b]' >lilyq.ini
 }
 
 # warns KEY CAUSE
 warns() {
     write "routing_key = $1"
-    run "$lilyq" plan
+    run "$lilyq" diff --against lilyq.ini lilyq.ini
     like "$status $err" "^0 lilyq.ini:2: error: LQ044 .defaults. 'routing_key' .*$2" \
         "an error names the cause: $2"
     is "$(grep -c error: "$err_file")" 1 'once for all entries that share the line'
+    run "$lilyq" plan
+    like "$status $err" "^3 lilyq.ini:10: error: LQ044 .*'routing_key' .*$2" 'plan fails for it'
     is "$(jq -r '.bindings[0].routing_key, .warnings[]' "$out_file")" "$1" \
         'and the plan has the key as written'
 }
@@ -26,7 +28,7 @@ warns() {
 # reads KEY LINE...: the defaults with these lines give that routing key, silently.
 reads() {
     write "${@:2}"
-    run "$lilyq" plan
+    run "$lilyq" plan --fail-on error
     is "$status$err $(jq -r '.bindings[0].routing_key' "$out_file")" "0 $1" "${*:2} gives $1"
 }
 
@@ -49,7 +51,7 @@ reads k '# lilyq:ignore LQ044' 'routing_key = "k"'
 reads k '# lilyq:ignore LQ003 on purpose' 'routing_key = "k"'
 
 keys() {
-    "$lilyq" plan -q | jq -r '[.bindings[] | select(.source == "e").routing_key] | join(" ")'
+    "$lilyq" plan -q --fail-on never | jq -r '[.bindings[] | select(.source == "e").routing_key] | join(" ")'
 }
 write 'routing_key = "k"'
 sed -i "s/^.queue:b/# $accept\n&/" lilyq.ini
@@ -63,7 +65,7 @@ is "$(keys)" '"c" k k' 'a comment on [defaults] covers the entries above it too'
 either() {
     write 'routing_key = "k"'
     sed -i "$1" lilyq.ini
-    run "$lilyq" plan
+    run "$lilyq" plan --fail-on never
     is "$status $(keys) $(grep -c "^lilyq.ini:[23]: warning: 'routing_key' is read $3 its quotes" "$err_file")" \
         "0 $2 1" "$4"
 }

@@ -30,7 +30,7 @@ refuses "give its URL with '--management-url'" --dry-run -o json
 refuses "'--drain-timeout' must be" --drain-timeout soon
 refuses "'--output' must be text, json or markdown, not 'tree'" -o tree
 refuses 'nobody can confirm without a terminal' --confirm
-refuses "needs '--policies'" --priority 1
+refuses "needs '--policies'" --no-policies --priority 1
 printf '[broker]\nconfirm = yes\n' | cat - lilyq.ini >confirm.ini
 run "$lilyq" migrate --url "amqp://$closed" --management-url "http://$closed" confirm.ini
 exits 1 'in a script, the key confirm does not keep a migration from connecting'

@@ -42,25 +42,27 @@ silent() {
 quorum='queue_type = quorum'
 for pair in 'dlq_retention = 14d' 'dlq_delivery_limit = 9' 'policy_name = shop' \
     'policy_priority = 5' 'broker_version = 4.2'; do
-    warns "${pair%% *}" "$quorum|[broker]|$pair"
-    silent "$quorum|[broker]|$pair|policies = yes"
+    warns "${pair%% *}" "$quorum|[broker]|$pair|policies = no"
+    silent "$quorum|[broker]|$pair"
 done
 retention='[broker]|dlq_retention = 14d'
-silent "$retention" lint --policies
-silent "$retention" lint --no-policies
-silent "$retention" policies
-silent "$retention" plan -q
-run "$lilyq" plan --fail-on warning
+off="$retention|policies = no"
+silent "$retention"
+silent "$off" lint --policies
+silent "$off" lint --no-policies
+silent "$off" policies
+silent "$off" plan -q
+run "$lilyq" plan
 is "$status $(jq -c .warnings "$out_file")" '0 []' 'the exit status and the plan stay as they are'
 silent '[broker]|policy_priority = 0|policies = no'
 
-environments="$retention|[broker:on]|policies = yes|[broker:off]|policies = no|[broker:other]"
+environments="$off|[broker:on]|policies = yes|[broker:off]|policies = no|[broker:other]"
 silent "$environments"
 silent "$environments" plan --env on
 silent "$environments" plan --env off
 warns dlq_retention "$environments" --env other
-warns dlq_retention '[broker:on]|dlq_retention = 1d' --env on
-silent '[broker]|policies = yes|[broker:on]|dlq_retention = 1d' plan --env on
+warns dlq_retention '[broker]|policies = no|[broker:on]|dlq_retention = 1d' --env on
+silent '[broker:on]|dlq_retention = 1d' plan --env on
 
 limit='[broker]|policies = yes|dlq_delivery_limit = 9'
 warns dlq_delivery_limit "$limit"
@@ -95,7 +97,7 @@ for pair in {tls_{ca,cert,key},password}'_file = file' "proxy = http://$closed";
 done
 silent "[broker]|url = amqps://$closed|tls_ca_file = file" apply
 
-write "$retention|owner = one"
+write "$off|owner = one"
 printf '[broker]\nowner = two\npolicies = yes\ndlq_retention = 1d\n' >two.ini
 for files in 'lilyq.ini two.ini' 'two.ini lilyq.ini'; do
     # shellcheck disable=SC2086 # two files

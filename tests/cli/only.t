@@ -6,7 +6,7 @@
 
 {
     echo '[defaults]'
-    printf 'retention.%s = 10000\n' {main,retry_bucket,dead_letter}_max_{messages,bytes}
+    printf 'retention.%s = 10000000\n' {main,retry_bucket,dead_letter}_max_{messages,bytes}
     echo 'queue_type = quorum'
     for queue in orders.created orders.paid 'odd, name'; do
         [[ $queue != *,* ]] || echo '# lilyq:ignore LQ044 the comma is part of the name'

@@ -34,7 +34,7 @@ options=(--priority 3 --dlq-retention 7d --policy-name shop)
 # including policies.
 changed() {
     jq "$1" all.json >changed.json || bail_out "no such change: $1"
-    run "$lilyq" diff --definitions changed.json --policies "${options[@]}" "${@:2}"
+    run "$lilyq" diff --definitions changed.json "${options[@]}" "${@:2}"
 }
 
 # findings: "kind code name field planned actual", of the JSON printed last
@@ -55,10 +55,10 @@ changed .
 exits 0 'policies that exist as planned are in sync, also if made for 4.0'
 is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned" \
     'by the summary'
-run "$lilyq" diff --definitions changed.json
+run "$lilyq" diff --definitions changed.json --no-policies
 is "$err" "lilyq: in sync: changed.json vhost '/' holds what is planned; policies were not compared ('--policies')" \
     'which says when they were left out'
-run "$lilyq" diff --definitions changed.json -o json
+run "$lilyq" diff --definitions changed.json --no-policies -o json
 is "$(jq .policies "$out_file")" false 'and so does the document'
 sed 's/= quorum/= classic/' lilyq.ini >classic.ini
 "$lilyq" plan -q -o definitions classic.ini | jq '. + {policies: []}' >classic.json
@@ -71,7 +71,7 @@ is "$out" "policies
   + policy 'lilyq-shop-at-least-once'
   + policy 'lilyq-shop-dlq'" 'each of them is reported'
 is "$err" "lilyq: drift: 2 missing; compared with changed.json vhost '/'
-lilyq: to set the policies and declare what is missing: lilyq apply --priority 3 --dlq-retention 7d --policy-name shop --policies" \
+lilyq: to set the policies and declare what is missing: lilyq apply --priority 3 --dlq-retention 7d --policy-name shop" \
     'and counted, and the summary ends with the command that sets them'
 changed '.policies[1] |= (.pattern = "^x$" | ."apply-to" = "all" | .priority = 0
     | .definition = {"delivery-limit": 7, "max-length": 9})'
@@ -144,7 +144,7 @@ changed . -o junit
 is "$(grep -c '<testcase.* name="policies"' <<<"$out") $(grep -c '<failure' <<<"$out")" \
     '1 0' 'which passes when they are as planned'
 changed 'del(.policies[0])' -o github
-is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Aset with apply and '--policies'" \
+is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Aset with apply" \
     'GitHub has an annotation'
 changed 'del(.policies[0])' --fail-on different
 exits 0 'findings that --fail-on leaves out exit with 0'
@@ -158,7 +158,7 @@ has "$out" "policies
   ~ policy 'lilyq-at-least-once': pattern was '" 'and each is reported'
 run "$lilyq" diff --against old.ini --policies -o json
 like "$err" 'lilyq sync --against old.ini --policies$' 'with the command that updates it'
-run "$lilyq" diff --against old.ini
+run "$lilyq" diff --against old.ini --no-policies
 has "$err" "; policies were not compared ('--policies')" \
     'the summary says when they were left out'
 run "$lilyq" diff --against classic.ini --policies -o json
@@ -171,7 +171,7 @@ unexpected own-policy-orphaned lilyq-dlq - - -' 'some are left'
 run "$lilyq" diff --against lilyq.ini --policies
 exits 0 'the same plan has the same ones'
 sed 's/^routing_key = b/&\nprefetch_count = 7/' lilyq.ini >same.ini
-run "$lilyq" diff --against same.ini
+run "$lilyq" diff --against same.ini --no-policies
 hasnt "$err" 'policies were not compared' 'and then there is no need to mention them'
 
 # --- lint --policies -------------------------------------------------------------------
@@ -182,15 +182,15 @@ codes() {
     jq -r '[.findings[].code] | unique | join(" ")' "$out_file"
 }
 
-is "$(codes lilyq.ini)" 'LQ002 LQ015 LQ016' 'without policies there are hazards'
-is "$(codes --policies lilyq.ini)" 'LQ015 LQ033 LQ039' 'of which policies prevent some'
+is "$(codes --no-policies lilyq.ini)" 'LQ002 LQ015 LQ016' 'without policies there are hazards'
+is "$(codes lilyq.ini)" 'LQ015 LQ033 LQ039' 'of which policies prevent some'
 is "$(codes --policies --broker-version 3.10 lilyq.ini)" 'LQ033 LQ039' \
     'whatever the version'
 is "$(codes --policies classic.ini)" "$(codes classic.ini)" 'classic queues have none'
 is "$(codes --policies --dlq-delivery-limit 3 lilyq.ini)" 'LQ015 LQ016 LQ033 LQ039' \
     'a delivery limit that was asked for is still a hazard'
 jq '.policies = []' all.json >bare.json
-is "$(codes --definitions bare.json lilyq.ini)" 'LQ002 LQ015 LQ016' \
+is "$(codes --definitions bare.json --no-policies lilyq.ini)" 'LQ002 LQ015 LQ016' \
     'a broker without them gets them too'
 is "$(codes --definitions bare.json --policies lilyq.ini)" 'LQ015 LQ033 LQ039' \
     'and lint judges the broker as they would leave it'
@@ -218,7 +218,7 @@ run "$lilyq" diff --definitions all.json --no-policies --priority 3 wanted.ini
 exits 2 'but are useless with --no-policies'
 run "$lilyq" apply --no-preflight wanted.ini
 exits 2 'apply then needs a preflight'
-is "$err" "lilyq: '--no-preflight' needs '--no-policies', as the file has [broker] policies" \
+is "$err" "lilyq: '--no-preflight' cannot set the policies of the entries: leave it out" \
     'and says so'
 run "$lilyq" apply --url "amqp://$closed" wanted.ini
 exits 2 'nor without a management API'
@@ -231,11 +231,31 @@ same "$out_file" <("$lilyq" plan lilyq.ini) 'the plan is the same'
 for answer in no false; do
     sed "s/^policies = .*/policies = $answer/" wanted.ini >unwanted.ini
     run "$lilyq" diff --definitions bare.json unwanted.ini
-    exits 0 "[broker] policies = $answer is the default"
+    exits 0 "[broker] policies = $answer turns them off"
+    has "$err" 'lose messages that fall due during a restart' 'with a warning of the loss'
+    run "$lilyq" diff --definitions all.json unwanted.ini
+    hasnt "$status $err" restart 'unless a policy in force prevents it'
 done
 sed 's/^policies = .*/policies = maybe/' wanted.ini >bad.ini
 run "$lilyq" plan bad.ini
 exits 2 'anything else is an error'
 has "$err" "[broker] 'policies' must be 'no' or 'yes' or 'false' or 'true', not 'maybe'" 'with its place'
+
+# --- without the management API ----------------------------------------------------------
+
+sed '/^queue_type/d; s/^\(retention.* = \).*/\19223372036854775807/' lilyq.ini >unbounded.ini
+for dry in '' --dry-run; do
+    run "$lilyq" apply $dry --url "amqp://$closed" lilyq.ini
+    like "$status $err" "^2 .*'--management-url'.*queue_type to classic.* 9223372036854775807" \
+        "apply $dry names the API, and classic queues without bounds"
+    hasnt "$err" no-policies 'but no way to lose messages'
+    run "$lilyq" apply $dry --url "amqp://$closed" all.json
+    like "$status $err" "^2 .*setting policies needs the management API: .*'--management-url'" \
+        'the policies of definitions need the API too'
+    unlike "$err" 'no-policies|classic' 'and get no other advice'
+    run "$lilyq" apply $dry --url "amqp://$closed" unbounded.ini
+    like "$status $err" "^1 lilyq: broker $closed .*cannot connect" \
+        'the advised file goes on to connect, without a warning'
+done
 
 done_testing

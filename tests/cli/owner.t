@@ -23,17 +23,16 @@ found() {
         sed -n "s/.*these steps were saved for owner 'nobody', but .* '\(.*\)'\$/\1/p"
 }
 
-"$lilyq" init >none.ini
 "$lilyq" init --owner shop >shop.ini
+sed 's/^owner/;&/' shop.ini >none.ini
 "$lilyq" init --full --owner shop >full.ini
 defining a '"shop"' >shop.json
 defining b '"audit"' >audit.json
 echo '{"exchanges": [], "queues": [], "bindings": [], "policies": []}' >empty.json
 
 is "$(found none.ini)" '' 'there is no default owner'
-has "$(<none.ini)" $'\n;owner = ' 'init shows the key'
-sed 's/^;owner/owner/' none.ini >uncommented.ini
-is "$(found uncommented.ini)" shop 'which works once it is uncommented'
+mkdir depot && (cd depot && "$lilyq" init) >depot.ini
+is "$(found depot.ini)" depot "init writes the directory's name"
 is "$(found shop.ini)" shop 'init --owner sets it'
 is "$(found full.ini)" shop 'also with --full'
 is "$(found shop.json)" shop 'a definitions file names its owner'
@@ -107,7 +106,7 @@ for key in owner Owner lilyqOwner x-owner LILYQ_OWNER x-lilyq-owner lilyq_onwer;
     for list in exchanges queues; do
         printf '{"%s": [],\n"%s": "shop"}\n' "$list" "$key" >near.json
         run "$lilyq" plan near.json audit.json
-        like "$status $err" "^0 near.json:2: warning: '$key' is ignored; did you mean 'lilyq_owner'" \
+        like "$status $err" "^(0|3) near.json:2: warning: (LQ065 )?'$key' is ignored; did you mean 'lilyq_owner'" \
             "and so is '$key' beside $list"
     done
 done
@@ -116,7 +115,7 @@ for file in shop.json entries.json; do
     run "$lilyq" plan both.json
     hasnt "$err" ignored "but not if $file has the member too"
 done
-jq '.ownership = 1 | .other = {owner: "x"}' deep.json >far.json
+jq '.queues = [{name: "a"}] | .ownership = 1 | .other = {owner: "x"}' deep.json >far.json
 run "$lilyq" plan far.json
 is "$status $err" '0 ' 'nor another word, or a nested member'
 for section in defaults queue:a; do

@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# plan, apply and sync show the errors of lint, and `plan --fail-on` fails as lint does.
+# plan fails as lint does. apply and sync show the errors of lint, and go on.
 
 # shellcheck source=tests/lib/tap.sh
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
@@ -16,15 +16,15 @@ write() {
 }
 
 write '[queue:mail]' 'routing_key = created'
-"$lilyq" plan -q >quiet.json 2>quiet.err
+"$lilyq" plan -q --fail-on never >quiet.json 2>quiet.err
 is "$(<quiet.err)" '' 'a quiet plan shows no error that it does not fail for'
 finding=$("$lilyq" lint -q | grep -A1 'error: LQ003')
 like "$finding" '^lilyq.ini:13: error: LQ003 .*routing key of its own' 'lint finds a shared key'
 
-run "$lilyq" plan
-exits 0 'plan passes the file'
+run "$lilyq" plan --fail-on never
+exits 0 '--fail-on never passes the file'
 has "$err" "$finding" 'but shows the finding with its line and remedy'
-hasnt "$err" LQ001 'and no warning of lint'
+has "$err" 'warning: LQ001' 'and the warnings of lint'
 same "$out_file" quiet.json 'the plan is the same'
 for command in apply 'sync --yes'; do
     # shellcheck disable=SC2086 # a command and its option
@@ -36,6 +36,7 @@ run "$lilyq" plan --fail-on error
 exits 3 '--fail-on error fails for it'
 same "$out_file" quiet.json 'and still prints the plan'
 is "$(grep -c LQ003 "$err_file")" 1 'with the finding once'
+hasnt "$err" LQ001 'and no warning of lint'
 run "$lilyq" plan -q --fail-on error
 has "$status $err" "3 $finding" 'even if it is quiet'
 
@@ -44,7 +45,7 @@ run "$lilyq" plan --only other --fail-on error
 is "$status$err" 0 '--only leaves out the findings of other entries'
 echo '{"queues": [{"name": "plain"}], "exchanges": []}' >plain.json
 run "$lilyq" plan --only mail lilyq.ini plain.json
-has "$status $err" "0 $finding" 'entries are checked beside definitions too'
+has "$status $err" "3 $finding" 'entries are checked beside definitions too'
 
 write '[queue:mail]' 'routing_key = created # lilyq:ignore LQ003 both tolerate copies'
 run "$lilyq" plan --fail-on error
@@ -67,20 +68,22 @@ queue() {
 queue '"x-dead-letter-exchange": "nowhere"' >lost.json
 queue '"x-queue-type": "quorum", "x-queue-mode": "lazy"' >refused.json
 queue '"x-queue-version": 1' >former.json
+jq '.queues += [{name: "r"}]' lost.json >two.json
+queue '"x-queue-type": "quorum"' >limited.json
 write && mv lilyq.ini classic.ini
 write 'queue_type = quorum' && cp lilyq.ini quorum.ini
-write 'queue_type = quorum' '[broker]' 'policies = yes' 'broker_version = 4.2' && mv lilyq.ini policies.ini
+write 'queue_type = quorum' '[broker]' 'policies = no' && mv lilyq.ini unprotected.ini
 
-# The exit statuses for error, warning and note.
+# The exit statuses for error, warning and note. The default is warning, and never gives 0.
 while read -r expected arguments; do
     for command in lint plan; do
         statuses=
-        for severity in error warning note; do
+        for severity in error warning note '' never; do
             # shellcheck disable=SC2086 # a file and its options
-            run "$lilyq" "$command" --fail-on "$severity" $arguments
+            run "$lilyq" "$command" ${severity:+--fail-on "$severity"} $arguments
             statuses+=$status
         done
-        is "$statuses" "$expected" "$command --fail-on, for $arguments"
+        is "$statuses" "$expected${expected:1:1}0" "$command --fail-on, for $arguments"
     done
 done <<'END'
 000 plain.json
@@ -93,12 +96,35 @@ done <<'END'
 003 classic.ini --ignore LQ001:bill*
 033 classic.ini --ignore LQ001 --ignore LQ003:billing
 033 classic.ini
-033 quorum.ini
-003 policies.ini
+003 quorum.ini
+033 quorum.ini --no-policies
+033 unprotected.ini
+003 unprotected.ini --policies
+033 limited.json
+333 two.json --only q
+000 two.json --only r
 END
 
-run "$lilyq" plan lost.json
-is "$status$err" 0 'without the option, definitions are not linted'
+while read -r code file; do
+    for format in json tree definitions terraform 'kubernetes --cluster rabbit' dot mermaid; do
+        [[ $file == *.ini || $format != @(terraform|kubernetes*) ]] || continue # these need entries
+        read -ra words <<<"-o $format $file"
+        "$lilyq" plan -q --fail-on never "${words[@]}" >passed.out 2>passed.err
+        run "$lilyq" plan -q "${words[@]}"
+        like "$status $(<passed.err)$err" "^3 $file:[0-9]+: (warning|error): $code" \
+            "plan -q -o $format shows $code if it fails for it"
+        ok 'and prints the plan all the same' test -s passed.out -a "$out" = "$(<passed.out)"
+    done
+    run "$lilyq" lint -q "$file"
+    like "$status $out" "^3 .*$code" 'so does lint -q'
+done <<'END'
+LQ001 classic.ini
+LQ049 limited.json
+END
+is "$("$lilyq" lint -q -o junit --fail-on never classic.ini)" \
+    "$("$lilyq" lint -q -o junit --fail-on warning classic.ini)" 'JUnit marks the same failures with never'
+run "$lilyq" plan -o tree --only r two.json
+is "$status$err $out" '0 queue r' '--only plans and checks one queue of definitions'
 
 run "$lilyq" plan --fail-on error lost.json
 has "$err" "'--ignore CODE" 'a failure says how to accept a finding'
@@ -207,13 +233,68 @@ END
     run "$lilyq" $command --fail-on error --env live
     has "$err" "the settings for 'test';" 'but not the chosen one'
 
-    write '[broker]' 'dlq_retention = 1d'
+    write '[broker]' 'dlq_retention = 1d' 'policies = no'
     run "$lilyq" $command --fail-on warning --ignore LQ001
     like "$status $err" '^0 .*warning: .*counts only the warnings with a code' \
         "$command says why it passes despite a warning"
 done
 write '[defaults:live]' 'queue_type = quorum'
+run "$lilyq" plan --ignore LQ001
+like "$status $err" "^0 .*not checked: the settings for 'live';" 'a plain plan names them too'
+
+# --- classic queues without bounds -------------------------------------------------
+
+greatest=9223372036854775807 below=9223372036854775806
+
+# bounded MAIN_MESSAGES MAIN_BYTES DLQ_MESSAGES DLQ_BYTES [LINE...]: an entry whose messages expire.
+bounded() {
+    write 'message_ttl_ms = 1d' "retention.main_max_"{"messages = $1","bytes = $2"} \
+        "retention.dead_letter_max_"{"messages = $3","bytes = $4"} "${@:5}"
+}
+
+# losses ARGUMENT...: the findings about full queues.
+losses() {
+    "$lilyq" lint -q -o json "$@" |
+        jq -r '[.findings[] | select(.ignored == null).code | select(IN("LQ001", "LQ037"))] | unique | join(" ")'
+}
+
+while read -r a b c d expected; do
+    bounded "${!a}" "${!b}" "${!c}" "${!d}"
+    is "$(losses)" "$expected" "the bounds $a $b $c $d give '$expected'"
+    "$lilyq" plan -q --fail-on never -o definitions >printed.json
+    is "$(losses printed.json)" "$expected" 'and so do their definitions'
+done <<'END'
+greatest greatest greatest greatest
+below greatest greatest greatest LQ001
+greatest below greatest greatest LQ001
+greatest greatest below greatest LQ037
+greatest greatest greatest below LQ037
+END
+bounded "$greatest"{,,,}
 run "$lilyq" plan
-is "$status$err" 0 'a plain plan names no environment'
+is "$status$err" 0 'the greatest bounds pass in silence'
+sed -i '/^\[queue:/i ; lilyq:ignore LQ001 it is drained' lilyq.ini
+run "$lilyq" plan
+is "$status$err" 0 'a comment for LQ001 may stay'
+
+# --- advice that ends its finding --------------------------------------------------
+
+# advice CODE FILE
+advice() {
+    "$lilyq" lint -q -o json "$2" | jq -r --arg code "$1" '.findings[] | select(.code == $code).advice'
+}
+
+[[ $(advice LQ001 classic.ini) =~ ^use\ (.*),\ or\ set\ (.*)\ and\ (.*)\ to\ ([0-9]+) ]]
+advised=("${BASH_REMATCH[@]}")
+for lines in "${advised[1]-}" "${advised[2]-} = ${advised[4]-}"$'\n'"${advised[3]-} = ${advised[4]-}"; do
+    write "$lines"
+    run "$lilyq" plan
+    is "$status$err" 0 "the advice of LQ001 works: $lines"
+done
+for code in LQ002 LQ016; do
+    grep -vxF "$(advice "$code" unprotected.ini | sed -n "s/^remove '\([^']*\)'.*/\1/p")" unprotected.ini >lilyq.ini
+    run "$lilyq" plan
+    is "$status$err" 0 "the advice of $code works"
+done
 
 done_testing

@@ -11,11 +11,11 @@ entry() {
 exchange_name = $1.exchange
 routing_key = $1.key
 retention.main_max_messages = 1000
-retention.main_max_bytes = 1000000
+retention.main_max_bytes = 10000000
 retention.retry_bucket_max_messages = 100
-retention.retry_bucket_max_bytes = 100000
+retention.retry_bucket_max_bytes = 10000000
 retention.dead_letter_max_messages = 100
-retention.dead_letter_max_bytes = 100000
+retention.dead_letter_max_bytes = 10000000
 END
 }
 
@@ -129,9 +129,10 @@ like "$err" '^lilyq: .*UTF-8' 'but says why'
 entry w | sed 's/^\(retention.main_max_messages = \).*/\19223372036854775807/' \
     >warn.ini
 run "$lilyq" plan warn.ini
-exits 0 'a warning is not a failure'
-like "$err" '^warn.ini:1: warning: ' 'shows warnings'
-is "$(jq '.warnings | length' "$out_file")" "$(wc -l <"$err_file")" \
+is "$status$err" 0 'a sum that is not known is no failure, and is not shown'
+run "$lilyq" plan -v warn.ini
+like "$err" '^warn.ini:1: warning: ' 'but when verbose'
+is "$(jq '.warnings | length' "$out_file")" "$(grep -c warning: "$err_file")" \
     'the plan has them too'
 run "$lilyq" plan --quiet warn.ini
 is "$err" '' 'shows no warnings when quiet'

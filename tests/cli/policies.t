@@ -81,11 +81,9 @@ END
 run "$lilyq" policies
 exits 0 'reads lilyq.ini by default'
 is "$(jq -c '[.policies[] | [.name, .priority, .definition]]' "$out_file")" \
-    '[["lilyq-at-least-once",0,{"dead-letter-strategy":"at-least-once"}]]' \
+    '[["lilyq-at-least-once",0,{"dead-letter-strategy":"at-least-once"}],["lilyq-dlq",0,{"delivery-limit":65535}]]' \
     'and prints as JSON what every version of the broker accepts'
-like "$err" '^lilyq: warning: no delivery-limit for quorum DLQs: RabbitMQ 4\.0 and later drop a message that was delivered more than 20 times without being acknowledged; .--broker-version. names the version
-lilyq: a message whose dead-letter target is full is offered again within two rounds of about three minutes each; the broker.s setting rabbit\.dead_letter_worker_publisher_confirm_timeout shortens them$' \
-    'with a remark about the rest'
+is "$err" '' 'without a remark'
 cp "$out_file" json
 run "$lilyq" policies - <lilyq.ini
 same "$out_file" json 'reads standard input'
@@ -127,7 +125,7 @@ has "$err" "'--broker-version' must be a version such as 4.3 or 3.10.8, not 'new
 
 run "$lilyq" policies -q --priority 7 --policy-name shop --vhost 'a "b"'
 is "$(jq -c '[.policies[] | [.vhost, .name, .priority]]' "$out_file")" \
-    '[["a \"b\"","lilyq-shop-at-least-once",7]]' \
+    '[["a \"b\"","lilyq-shop-at-least-once",7],["a \"b\"","lilyq-shop-dlq",7]]' \
     'accepts a virtual host, a name and a priority'
 run "$lilyq" policies --policy-name "it's"
 exits 2 'but not any name'
@@ -178,13 +176,13 @@ done
 
 # --- in definitions ----------------------------------------------------------------
 
-run "$lilyq" plan -q -o definitions --policies --broker-version 4.0 --vhost v
-exits 0 'definitions may have the policies in them'
+run "$lilyq" plan -q --fail-on never -o definitions --broker-version 4.0 --vhost v
+exits 0 'definitions have the policies in them'
 jq .policies "$out_file" >got
 "$lilyq" policies -q --broker-version 4.0 --vhost v | jq .policies >want
 same got want 'the same that are printed by themselves'
 jq 'del(.policies)' "$out_file" >got
-"$lilyq" plan -q -o definitions --vhost v | jq . >want
+printf '[broker]\npolicies = no\n' | "$lilyq" plan -q --fail-on never -o definitions --vhost v lilyq.ini - | jq . >want
 same got want 'and nothing else changes'
 
 # --- retries by the broker -----------------------------------------------------------

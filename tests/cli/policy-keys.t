@@ -4,13 +4,13 @@
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
-"$lilyq" init | sed '/^retry_attempts/a queue_type = quorum' >plain.ini
-printf '%s\n' 'policies = yes' 'policy_name = shop' 'policy_priority = 7' 'dlq-retention = 1d12h' \
+"$lilyq" init | sed '/^policy_name/d' >plain.ini
+printf '%s\n' 'policy_name = shop' 'policy_priority = 7' 'dlq-retention = 1d12h' \
     'dlq_delivery_limit = 50' 'broker_version = 4.2' '[broker:qa]' 'dlq_retention = "1h" # short' |
     cat plain.ini - >lilyq.ini
 options=(--policy-name shop --priority 7 --dlq-retention 36h --dlq-delivery-limit 50 --broker-version 4.2)
 
-for command in policies 'plan -o definitions --policies'; do
+for command in policies 'plan -o definitions'; do
     read -ra words <<<"$command"
     "$lilyq" "${words[@]}" -q "${options[@]}" plain.ini >wanted.json
     run "$lilyq" "${words[@]}"
@@ -25,44 +25,59 @@ exits 3 "an environment's key comes first"
 run "$lilyq" diff --definitions held.json --env qa --dlq-retention 36h
 exits 0 'and an option before that'
 
-# warns WARNING NAME FILE KEYS [OPTION...]: with these keys added to [broker], `plan -o
-# $format` succeeds with that warning about policies: "omitted", "unnamed" or "" for none.
-warns() {
-    printf '%s\n' 'broker_version = 4.2' "$4" | cat "$3" - >keys.ini
+# prints EXPECTED NAME FILE KEYS [OPTION...]: with these keys added to [broker], `plan -o
+# $format` succeeds. EXPECTED is "unnamed" for a warning about default names, and the policies.
+prints() {
+    printf '%s\n' "$4" | cat "$3" - >keys.ini
     run "$lilyq" plan -o "$format" "${@:5}" keys.ini
-    is "$status $(sed -n "s/.*warning: the policies that .*add '--policies'$/omitted/p
-        s/.*warning: the policies have the default names.*'policy_name'.*/unnamed/p" \
-        "$err_file")" "0 $1" "$2"
+    is "$status $({
+        sed -n "s/.*warning: the policies have the default names.*'policy_name'.*/unnamed/p" "$err_file"
+        grep -oP '"name": "\Klilyq-[a-z-]+(?=", "(vhost|pattern))' "$out_file" | sort -u
+    } | xargs)" "0 $1" "$2"
 }
 
+both='lilyq-at-least-once lilyq-dlq'
+named='lilyq-shop-at-least-once lilyq-shop-dlq'
+sed '/^queue_type/d' plain.ini >classic.ini
+printf '%s\n' '[[rabbitmq.topology.queues]]' {name,exchange_name,routing_key}' = "a"' 'queue_type = "quorum"' \
+    retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' >bare.toml
 for format in definitions kubernetes terraform; do
-    strict=(--fail-on warning)
-    [[ $format != kubernetes ]] || strict+=(--cluster rabbit)
-    warns omitted "$format warns that it lacks the policies" plain.ini 'policies = yes' "${strict[@]}"
-    hasnt "$out" at-least-once 'and does not add them'
-    warns unnamed "$format warns of their default names" plain.ini '' --policies "${strict[@]}"
-    has "$out" '"lilyq-at-least-once"' 'and keeps these names'
+    cluster=()
+    [[ $format != kubernetes ]] || cluster=(--cluster rabbit)
+    prints "unnamed $both" "$format has the policies, and warns of their default names" plain.ini '' "${cluster[@]}"
+    prints "$named" 'a name in the file is enough' plain.ini 'policy_name = shop' "${cluster[@]}"
+    like "$err$out" '^[{].*delivery-limit[\": ]+65535' 'without a version, their limit suits all'
+    prints '' 'a file may turn them off' plain.ini 'policies = no' --fail-on error "${cluster[@]}"
+    prints '' 'classic queues have none' classic.ini '' --fail-on error "${cluster[@]}"
+    run "$lilyq" plan -o "$format" "${cluster[@]}" bare.toml
+    like "$status $out" '^0 .*lilyq-at-least-once.*lilyq-dlq' "Lily's file alone has them"
 done
-format=json warns '' 'a plan that declares nothing lacks nothing' plain.ini 'policies = yes'
-warns '' 'nor does a file that asks for no policies' plain.ini 'policies = no'
-warns omitted 'an environment may ask for them' plain.ini $'[broker:qa]\npolicies = true' \
+format=json prints '' 'a plan that declares nothing has none' plain.ini ''
+format=definitions
+prints "unnamed $both" 'an environment may ask for them' plain.ini $'policies = no\n[broker:qa]\npolicies = true' \
     --env qa --vhost shop
-LILYQ_ENV=other warns '' 'an unknown environment is no failure' plain.ini '' --vhost shop
-hasnt "$err" "'other'" 'and is not reported'
-warns '' 'a name in the file is enough' plain.ini 'policy_name = shop' --policies
-warns '' 'so is a name on the command line' plain.ini '' --policies --policy-name shop
-warns '' 'and a virtual host without other teams' plain.ini 'owns_vhost = yes' --policies
+LILYQ_ENV=other run "$lilyq" plan -o definitions --vhost shop plain.ini
+like "$status $out$err" "^2 lilyq: .*'other'" 'an unknown environment is refused, as it may have other policies'
+prints "$named" 'a name on the command line is enough' plain.ini '' --policy-name shop
+prints "$both" 'so is a virtual host without other teams' plain.ini 'owns_vhost = yes'
 
-"$lilyq" init >classic.ini
 sed '/^retry_attempts/a topology_ownership = external\
 dead_letter_exchange = dead\
 dead_letter_routing_key = dead' plain.ini >external.ini
-retention=$'policies = yes\ndlq_retention = 7d'
-warns '' 'classic queues have no policy to omit' classic.ini 'policies = yes'
-warns '' 'and none to overwrite' classic.ini '' --policies
-warns omitted 'unless they have a retention' classic.ini "$retention"
-warns unnamed 'whose policy needs a name too' classic.ini "$retention" --policies
-warns '' 'external entries have no policy even then' external.ini "$retention"
+prints '' 'classic queues have no policy to overwrite' classic.ini '' --policies --fail-on error
+prints 'unnamed lilyq-dlq-classic' 'unless they have a retention' classic.ini 'dlq_retention = 7d' --fail-on error
+prints '' 'external entries have no policy even then' external.ini 'dlq_retention = 7d' --fail-on error
+
+"$lilyq" plan -q -o definitions plain.ini >printed.json
+for version in 3.10.8 3.13.7 4.0.5 4.2.5 4.3.6 ''; do
+    jq --arg version "$version" '.parameters = [] |
+        if $version != "" then .rabbit_version = $version else . end' printed.json >held.json
+    run "$lilyq" diff --definitions held.json plain.ini
+    is "$status $out$err" "0 lilyq: in sync: held.json vhost '/' holds what is planned" \
+        "diff accepts what was printed without a version, on ${version:-an unknown one}"
+    run "$lilyq" diff --definitions - plain.ini < <(sed s/65535/65534/ held.json)
+    like "$out" 'delivery-limit is 65534|lilyq-dlq.: no longer planned' 'but no other limit'
+done
 
 sed -i 's/1d12h/604800/; s/= 4.2/= new/' lilyq.ini
 run "$lilyq" policies

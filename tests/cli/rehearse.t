@@ -30,7 +30,7 @@ refuses "'--scale' must be a number over 0 and up to 1, such as 0.01, not '0'" -
 refuses "'--scale' must be a number over 0 and up to 1, such as 0.01, not '1.5'" --scale 1.5
 refuses "'--scale' must be a number over 0 and up to 1, such as 0.01, not 'fast'" --scale fast
 refuses "'--tolerance' must be" --tolerance soon
-refuses "'--priority' needs '--policies'" --priority 1
+refuses "'--priority' needs '--policies'" --no-policies --priority 1
 refuses "'--output' must be text, json or junit, not 'tree'" -o tree
 
 run "$lilyq" rehearse --definitions none.json --management-url "http://$closed"

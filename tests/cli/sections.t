@@ -148,7 +148,7 @@ gate() {
 options=()
 direct=('[exchange:events]' 'type = direct')
 is "$(gate "${direct[@]}" "${events[@]}")" '3 LQ044:5 LQ044:5' 'a pattern on a direct exchange fails'
-run "$lilyq" plan
+run "$lilyq" plan --fail-on never
 has "$status $err" "0 lilyq.ini:5: error: LQ044 [bindings:mail] 'routing_keys' has 'invoice.*'" \
     'and is shown without the gate too'
 is "$("$lilyq" lint -q -o junit | grep -o 'failures="[0-9]*"')" 'failures="1"' \

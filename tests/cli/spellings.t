@@ -14,11 +14,11 @@ entry() {
 
 # means CLEAN TYPED...: each typed line gives the plan of the clean line.
 means() {
-    local -r want=$(entry q "$1" | "$lilyq" plan -)
+    local -r want=$(entry q "$1" | "$lilyq" plan --fail-on error -)
     local typed
     isnt "$want" "$without" "'$1' changes the plan"
     for typed in "${@:2}"; do
-        run "$lilyq" plan - < <(entry q "$typed")
+        run "$lilyq" plan --fail-on error - < <(entry q "$typed")
         is "$status$err$out" "0$want" "'$typed' is '$1'"
     done
 }
@@ -114,7 +114,7 @@ for time in 30s '2 min' 1d 5000ms; do
 done
 
 seq -f '[broker:e%g]' 1024 >environments.ini
-run "$lilyq" plan --env e1024 environments.ini clean.ini
+run "$lilyq" plan --fail-on error --env e1024 environments.ini clean.ini
 exits 0 '1024 environments are read'
 seq -f '[broker:e%g]' 40000 >environments.ini
 run "$lilyq" plan environments.ini

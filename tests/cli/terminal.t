@@ -49,7 +49,7 @@ hasnt "$seen" $'\e' '--color never is --no-color'
 NO_COLOR=1 "$lilyq" plan --color always bad.ini 2>always.err
 has "$(<always.err)" "$red" '--color always wins over a file and NO_COLOR'
 
-"$lilyq" init --full | grep -v lilyq:ignore >lilyq.ini
+"$lilyq" init --full >lilyq.ini
 on_terminal plan -o tree
 is "$seen" "$("$lilyq" plan -o tree)" 'the plan has no colour on a terminal either'
 on_terminal keys
@@ -75,6 +75,7 @@ joined() {
     tr -s ' \n' ' ' <<<"$1"
 }
 
+sed -i /^queue_type/d lilyq.ini # for a warning
 "$lilyq" lint >lint.txt 2>lint.err
 on_terminal lint
 like "$seen" $'^\e\\[1mlilyq.ini:[0-9]+:\e\\[0m \e\\[1;33mwarning:\e\\[0m LQ001 ' \

@@ -12,7 +12,7 @@ policies=(--policies --broker-version 4.0 --dlq-retention 7d --priority 3)
 
 # definitions FILE: what Terraform's provider has to declare.
 definitions() {
-    "$lilyq" plan -q -o definitions --vhost 'a "${b}"' "${policies[@]}" "$1" |
+    "$lilyq" plan -q --fail-on never -o definitions --vhost 'a "${b}"' "${policies[@]}" "$1" |
         jq -S 'map_values(sort)'
 }
 
@@ -61,7 +61,7 @@ for input in "$root"/tests/data/plan/*/input.ini templates.ini; do
     case=${case##*/}
     case=${case%.ini}
     [[ $case != overflow ]] || continue # see below
-    run "$lilyq" plan -q -o terraform --vhost 'a "${b}"' "${policies[@]}" "$input"
+    run "$lilyq" plan -q --fail-on never -o terraform --vhost 'a "${b}"' "${policies[@]}" "$input"
     exits 0 "$case has a configuration"
     cp "$out_file" "$case.json"
     definitions "$input" >definitions.json
@@ -98,7 +98,7 @@ END
 
 # label FILE NAME: that of the queue.
 label() {
-    "$lilyq" plan -q -o terraform "$1" | jq -r --arg name "$2" '.resource[]
+    "$lilyq" plan -q --fail-on never -o terraform "$1" | jq -r --arg name "$2" '.resource[]
         | .rabbitmq_queue | values | to_entries[]
         | select(.value.name == $name) | .key'
 }
@@ -120,7 +120,7 @@ has "$out" '\"x-max-length\":9007199254740992,' 'numbers are exact'
 
 # refuses MESSAGE NAME ARGS...
 refuses() {
-    run "$lilyq" plan -q -o terraform "${@:3}"
+    run "$lilyq" plan -q --fail-on never -o terraform "${@:3}"
     exits 2 "$2"
     is "$out" '' 'and prints nothing'
     is "$err" "$1" 'but says why in one line'

@@ -78,7 +78,7 @@ refuses 'so are brackets, over any number of lines' \
 dots=$(printf '.[%.0s' {1..50})
 for text in "\"\\\"$dots\"" "'$dots\\'" "'''$dots''''" "\"\"\"a\"$dots\"\"\"\"\"" '""'; do
     echo "a = $text # $dots" | cat - clean.toml >lily.toml
-    run "$lilyq" plan
+    run "$lilyq" plan --fail-on never
     exits 0 'strings and comments do not count'
     echo "a = [$text, ${dots//./}" >lily.toml
     run "$lilyq" plan
@@ -184,7 +184,7 @@ hasnt "$err" 'names vhost' 'unless both agree'
 # warns NAME ERE LINE...: the LINEs before the entry give that warning, and no error.
 warns() {
     printf '%s\n' "${@:3}" | cat - clean.toml >lily.toml
-    run "$lilyq" plan -o tree
+    run "$lilyq" plan -o tree --fail-on never
     like "$status $err" "^0 .*lily.toml:$2" "$1"
     hasnt "$err" hunter 'without its value'
 }
@@ -209,14 +209,41 @@ warns 'a key of the inbox' "15: .*mean 'max_transaction_attempts'" "$entry" \
     '[rabbitmq.topology.queues.transactional_inbox]' 'mongodb.max_transaction_attempt = 1'
 warns renamed_from "3: .*--rename old=other" "${entry/exchange_name/renamed_from = \"old\"$'\n'exchange_name}"
 for header in rabbitmq.queues rabbitmq.consumer.queues rabitmq.topology.queues topology.queues; do
-    warns "an entry in [[$header]]" '1: warning: this entry is not read' \
+    warns "an entry in [[$header]]" '1: warning: LQ065 this entry is not read' \
         "${entry//rabbitmq.topology.queues/$header}"
     echo "${entry//rabbitmq.topology.queues/$header}" >lily.toml
     run "$lilyq" plan lily.toml same.ini
     exits 2 'a file with only such entries is refused, also beside others'
 done
+
+# An entry that is not read counts as removed, so it fails plan and lint.
+sed '/^retry_[aj]/d; s/= 7$/= 9999999/' clean.toml >passing.toml
+echo '{"exchanges": [], "queues": [{"name": "plain"}]}' >plain.json
+printf '%s\n' '[exchange:events]' 'type = topic' '[bindings:café]' 'exchange_name = events' 'routing_keys = a' >sections.ini
+while read -r header others; do
+    echo "${entry//rabbitmq.topology.queues/$header}" | cat - passing.toml >lily.toml
+    read -ra files <<<"lily.toml $others"
+    for command in plan 'plan -q' lint; do
+        read -ra words <<<"$command"
+        run "$lilyq" "${words[@]}" "${files[@]}"
+        is "$status $(cat "$out_file" "$err_file" | grep -o '^lily.toml:.*entry is not read')" \
+            '3 lily.toml:1: warning: LQ065 this entry is not read' "$command fails once for [[$header]] $others"
+        run "$lilyq" "${words[@]}" "${files[@]}" --ignore LQ065
+        unlike "$status $err" '^[^0]|is not read' 'unless that is ignored'
+    done
+done <<'END'
+rabbitmq.queues
+rabbitmq.consumer.queues
+rabitmq.topology.queues
+topology.queues plain.json
+topology.queues sections.ini
+END
+run "$lilyq" plan --fail-on error lily.toml
+is "$status $(grep -c 'entry is not read' "$err_file")" '0 1' 'a plan that passes shows it once too'
+rm passing.toml plain.json sections.ini
+
 sed 's/rabbitmq.topology.//' clean.toml >lily.toml
-run "$lilyq" plan
+run "$lilyq" plan --fail-on never
 like "$status $err" '^0 .*toml:5: warning: Lily reads no entries' 'Lily has no [[queues]]'
 consumer "${login[@]}" 'pool_size = 32' 'tls.client_private_key = "/k"' '[logging]' 'owner = 1' \
     '[custom]' {name,exchange_name,routing_key}' = "a"'
@@ -258,8 +285,9 @@ exits 2 'nor does an empty pipe'
 
 for full in '' --full; do
     "$lilyq" init -q --owner shop $full >lilyq.ini
-    is "$(grep '^[^#;]' lilyq.ini)" $'[broker]\nowner = shop' "init $full prints only [broker]"
-    is "$(grep -cE '^;(policies|manage_external) = yes' lilyq.ini)" 2 'and offers two keys'
+    is "$(grep '^[^#;]' lilyq.ini | LC_ALL=C sort)" $'[broker]\nowner = shop\npolicy_name = shop' \
+        "init $full prints only [broker]"
+    is "$(grep -c '^;manage_external = yes' lilyq.ini)" 1 'and offers to deploy external entries'
 done
 is "$("$lilyq" completion --list queues)" café "Lily's entries still count"
 echo '[[rabbitmq' >broken.toml

@@ -228,8 +228,8 @@ usage 'nothing has a virtual host without a broker' \
     "'--vhost' needs '--management-url' or '--definitions'" \
     lint --vhost / entries.ini
 usage 'findings have three severities' \
-    "'--fail-on' must be error, warning or note, not 'never'" \
-    lint --fail-on never
+    "'--fail-on' must be warning, error, note or never, not 'fatal'" \
+    lint --fail-on fatal
 usage 'an explanation needs a queue' \
     "no queue named: 'lilyq explain QUEUE' explains one entry" explain
 usage 'letters are those of a queue' \
@@ -245,14 +245,13 @@ usage 'permissions have formats of their own' \
     "'--output' must be json or rabbitmqctl, not 'tree'" permissions -o tree
 usage 'policies have formats of their own' \
     "'--output' must be json, rabbitmqctl or text, not 'tree'" policies -o tree
-usage 'policies are for what declares a topology' \
-    "'--policies' needs '--output' definitions, kubernetes or terraform" \
-    plan --policies
-for option in '--priority 1' '--policy-name a' '--broker-version 4.0' \
-    '--dlq-delivery-limit 1' '--dlq-retention 7d'; do
+run "$lilyq" plan --policies --broker-version 4.0 entries.ini
+exits 0 'policies and a version go with every format of a plan'
+sed 's/^policy_name.*/policies = no/' entries.ini >unprotected.ini
+for option in '--priority 1' '--policy-name a' '--dlq-delivery-limit 1' '--dlq-retention 7d'; do
     # shellcheck disable=SC2086 # words
     usage "${option% *} is about policies" \
-        "'${option% *}' needs '--policies'" plan -o definitions $option
+        "'${option% *}' needs '--policies'" plan -o definitions $option unprotected.ini
 done
 for value in 0 -1 none 65536; do
     usage "a delivery limit is no '$value'" \
@@ -347,7 +346,7 @@ for command in apply diff lint; do
         '--dlq-retention 1d'; do
         # shellcheck disable=SC2086 # with its value
         usage "${option% *} of $command is about policies" \
-            "'${option% *}' needs '--policies'" $command -q $option - </dev/null
+            "'${option% *}' needs '--policies'" $command -q --no-policies $option - </dev/null
     done
 done
 usage 'an alarm has one effect' \

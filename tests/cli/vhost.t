@@ -6,7 +6,7 @@
 # shellcheck disable=SC2016 # lilyq expands ${env:...}, not the shell
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
-"$lilyq" init --full | sed 's/^;\(queue_type\) = .*/\1 = quorum/' >plain.ini
+"$lilyq" init --full >plain.ini
 
 # broker LINE...: writes broker.ini, with these lines in [broker].
 broker() {
@@ -87,7 +87,7 @@ for command in "${commands[@]}"; do
     hasnt "$err" 'vhost' "$command does not speak of the default"
     run "$lilyq" "${words[@]}" --vhost one broker.ini
     exits 0 "$command takes --vhost though the URL is not known"
-    hasnt "$err" 'vhost' "$command does not speak of what is asked for"
+    hasnt "$err" "vhost '" "$command does not speak of what is asked for"
     run "$lilyq" "${words[@]}" broker.ini
     exits 0 "$command works when the URL is not known"
     has "$err" "warning: assuming vhost '/'" "$command says what it assumes"

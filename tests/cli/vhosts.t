@@ -34,13 +34,13 @@ cases() {
 print("|".join(c.get("name") for c in x.parse(sys.argv[1]).getroot()))' "$out_file"
 }
 
-run "$lilyq" plan d.json
+run "$lilyq" plan --fail-on never d.json
 exits 0 'plan takes several vhosts'
 follows plan
 cp "$out_file" saved.json
 is "$(jq -c '[.summary.queues, .vhost, (.queues[] | .vhost, .arguments["x-queue-type"])]' saved.json)" \
     '[2,null,"north","quorum","south",null]' 'each queue has its vhost, and the default type of that'
-has "$err" "d.json:14: warning: vhost 'south': exchange 'absent' is bound" 'a warning names its vhost'
+has "$err" "d.json:14: warning: LQ065 vhost 'south': exchange 'absent' is bound" 'a warning names its vhost'
 "$lilyq" plan -o definitions d.json >all.json 2>/dev/null
 for vhost in north south; do
     is "$("$lilyq" plan -o definitions --vhost $vhost all.json 2>/dev/null)" \
@@ -108,7 +108,7 @@ run "$lilyq" diff --definitions all.json --vhost north d.json
 hasnt "$out" "'cap'" 'but not those of another vhost'
 
 for format in json tree definitions; do
-    run "$lilyq" plan --whole-file -o $format d.json
+    run "$lilyq" plan --fail-on never --whole-file -o $format d.json
     like "$status $out" '^0 .*app' "the whole file as $format has the user"
     hasnt "$out$err" s3cret-word 'without the password'
 done

@@ -28,7 +28,7 @@ compare() {
     printf '%s\n' "$out" "$err" >>seen
 }
 
-"$lilyq" init | sed '/^\[broker\]/,/^$/d' >entries.ini
+"$lilyq" init | sed '/^\[broker\]/,$d' >entries.ini
 printf '%s\n' '[broker]' 'proxy = ${env:GATE}' >broker.ini
 
 peer good

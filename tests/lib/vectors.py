@@ -30,7 +30,7 @@ COMPARED = {
 
 def plan(lilyq, document):
     return subprocess.run(
-        [lilyq, "plan", "-i", "json", "-o", "json", "-"], check=False,
+        [lilyq, "plan", "--fail-on", "never", "-i", "json", "-o", "json", "-"], check=False,
         input=document.encode(), capture_output=True, timeout=300)
 
 

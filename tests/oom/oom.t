@@ -55,7 +55,7 @@ END
 printf '[queue:a]\nretry_attempts = many\nname = b\ncolour = red\n' >wrong.ini
 
 for file in small.ini small.json large.ini; do
-    run "$lilyq" plan "$file"
+    run "$lilyq" plan --fail-on never "$file"
     exits 0 "$file plans when there is memory"
 done
 
