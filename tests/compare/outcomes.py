@@ -39,6 +39,10 @@ class Outcome:
 
 def run(program, command, directory, environment):
     """Run a command, which is quoted as for a shell."""
+    if program == RELEASED:
+        command = " ".join([command, *(entry["released"] for entry in MEANT.values()
+                                       if "released" in entry
+                                       and re.search(entry["command"], command))])
     done = subprocess.run(
         ["lilyq", *shlex.split(command)], executable=program, cwd=directory,
         env={**os.environ, **environment}, stdin=subprocess.DEVNULL, capture_output=True,
