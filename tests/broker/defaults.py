@@ -99,7 +99,7 @@ def two_teams_start_with_init(test):
     mail.edit("orders", "letters")
     for team in shop, mail:
         result = team.deploy()
-        assert re.fullmatch(r"lilyq: applied to [^\n]*\n", result.stderr), result
+        assert re.fullmatch(r"lilyq: new: entry '\S+'\nlilyq: created .*\n", result.stderr), result
         assert "created" in result.stdout, result.stdout
     assert_protected(test, "orders.created", "lilyq-shop")
     assert_protected(test, "letters.created", "lilyq-mail")

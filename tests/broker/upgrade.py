@@ -66,7 +66,8 @@ def full_queues_get_their_policies_from(test, command, owner):
     assert all(len(each) >= BOUND + EXCESS for each in held.values()), held
 
     result = test.run(text, "diff", "-o", "json", status=program.DRIFT)
-    codes = {finding["code"] for finding in json.loads(result.stdout)["findings"]}
+    codes = {finding["code"] for finding in json.loads(result.stdout)["findings"]
+             if finding["kind"] != "note"}
     assert codes == {"own-policy-missing"}, result.stdout
     test.run(text, *command.split())
     broker.wait_until(lambda: policies_are_in_force(test), "the policies are in force")
