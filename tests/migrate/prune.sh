@@ -24,7 +24,7 @@ in_sync() {
 
 former() {
     { queue orders "$@" && queue mail; } >before.ini
-    apply -q before.ini
+    apply -q --management-url "$management" before.ini
     exits 0 'a plan is declared'
 }
 

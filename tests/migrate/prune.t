@@ -24,7 +24,7 @@ changes_delays() {
     { queue orders "queue_type = $type" 'retry_attempts = 2' && queue mail; } >lilyq.ini
     former "queue_type = $type" 'retry_attempts = 2' 'retry_backoff_millis = 1500'
     definitions planned.json
-    apply -q
+    apply -q --management-url "$management"
     definitions both.json
     send 2 orders.retry.v2 orders.retry.1500ms
     prune --dry-run
@@ -51,15 +51,20 @@ changes_delays() {
     has "$err" 'nothing to prune' 'and it says so'
 }
 
+has_statistics() {
+    api GET "queues/$vhost" | jq -e 'all(has("messages"))' >/dev/null
+}
+
 # New delays for the entry of the README.
 shows_a_dry_run() {
     local -r readme=$root/README.md
     new_vhost
     sed -n '/^\[queue:orders.created\]/,/^```/p' "$readme" | grep -v '```' >lilyq.ini
     printf '[broker]\nowner = orders\n' >>lilyq.ini
-    apply -q
+    apply -q --management-url "$management"
     sed -i 's/retry_attempts = 3/retry_attempts = 5\nretry_backoff_millis = 3000/' lilyq.ini
-    apply -q
+    apply -q --management-url "$management"
+    wait_until 'the new quorum queues have statistics' has_statistics
     prune --dry-run
     is "$out"$'\n'"${err//"127.0.0.1:$BROKER_PORT vhost '$vhost'"/"rabbit:5672 vhost '/'"}" \
         "$(cat <<'END'

@@ -17,6 +17,11 @@ SLOW_RETRY = {"retry_attempts": 1, "retry_backoff_millis": 300000,
               "max_retry_backoff_millis": 300000}
 
 
+def quorum_without_policies(**keys):
+    """Return a file for queues that are under somebody else's policy instead of lilyq's."""
+    return "[broker]\npolicies = no\n" + entry(queue_type="quorum", **keys)
+
+
 def leave_temporary_queue(test, queue_type):
     """Declare the temporary queue as lilyq 0.1.0 did: without limits."""
     test.vhost.channel.queue_declare(TEMPORARY, durable=True, arguments={
@@ -156,14 +161,15 @@ def keeps_the_route_of_a_delivery(test):
 
 
 def sets_policies_and_protects_temporary_queues(test):
-    plan = "[broker]\npolicies = yes\n" + entry(queue_type="quorum")
+    plan = entry(queue_type="quorum")
     test.run(entry(), "apply")
     steps = json.loads(test.run(plan, "migrate", "-n", "-o", "json", status=3).stdout)["steps"]
     declared = {step["name"]: step["arguments"] for step in steps if "arguments" in step}
     assert steps[0]["kind"] == "set-policy" and not test.vhost.topology().policies
     assert declared[TEMPORARY]["x-dead-letter-strategy"] == "at-least-once"
     test.run(plan, "migrate")
-    test.run(plan, "diff", "--policies")
+    test.run(plan, "diff")
+    assert "lilyq-at-least-once" in test.vhost.topology().policies
 
 
 def stays_within_max_queues(test):
@@ -244,7 +250,7 @@ def refuses_a_type_whose_policy_deletes_messages(test, key):
     test.fill([0], "shop.dlx.v2")
     # Classic queues ignore a policy that has a key of quorum queues.
     test.set_policy("v2$", {key: 600000, "dead-letter-strategy": "at-most-once"})
-    result = test.run(entry(queue_type="quorum"), "migrate", status=4)
+    result = test.run(quorum_without_policies(), "migrate", status=4)
     reason = {"message-ttl": "message-ttl = 600000 for queue 'jobs.dlq.v2'",
               "expires": "'jobs.dlq.v2' would be deleted with its messages after 600000 ms"}[key]
     assert reason in result.stderr, result
@@ -259,7 +265,7 @@ def refuses_a_user_who_cannot_publish(test):
 
 def keeps_poison_messages_in_an_overfull_queue(test, *command):
     test.set_policy("^jobs(.dlq.v2)?$", {"delivery-limit": 1})
-    test.run(entry(queue_type="quorum", dlq_limit=10), "apply")
+    test.run(quorum_without_policies(dlq_limit=10), "apply")
     test.fill(range(400))
     channel = test.vhost.connect()
     deliveries = channel.consume("jobs")
@@ -268,12 +274,12 @@ def keeps_poison_messages_in_an_overfull_queue(test, *command):
     broker.wait_until(lambda: test.vhost.ready("jobs.dlq.v2") == 400, "all are dead-lettered")
     broker.disconnect(channel)
     for _ in range(2):
-        test.run(entry(queue_type="quorum"), *command)
+        test.run(quorum_without_policies(), *command)
     assert sorted(test.take("jobs.dlq.v2")) == list(range(400))
 
 
 def reverts_into_a_full_queue_at_its_delivery_limit(test):
-    plan, dead = entry(queue_type="quorum", dlq_limit=10), "jobs.dlq.v2"
+    plan, dead = quorum_without_policies(dlq_limit=10), "jobs.dlq.v2"
     test.set_policy("^jobs(.dlq.v2)?$", {"delivery-limit": 1})
     test.run(plan, "apply")
     test.fill(range(100))
@@ -334,7 +340,7 @@ def resumes_only_with_room_for_retries(test):
 
 
 def returns_to_service_when_held_messages_block_a_resume(test):
-    test.run(entry(dlq_limit=2, queue_type="quorum"), "apply", "--policies")
+    test.run(entry(dlq_limit=2, queue_type="quorum"), "apply")
     channel = test.vhost.channel
     with contextlib.suppress(pika.exceptions.NackError):
         test.fill(range(100), "shop.dlx.v2")
@@ -354,7 +360,7 @@ def returns_to_service_when_held_messages_block_a_resume(test):
 
 
 def does_not_resume_into_a_queue_that_drops_its_head(test):
-    plan = entry(queue_type="quorum")
+    plan = quorum_without_policies()
     test.run(plan, "apply")
     test.vhost.channel.queue_delete("jobs")
     leave_temporary_queue(test, "quorum")
@@ -383,14 +389,14 @@ def prunes_the_temporary_queue_of_a_former_bucket(test):
 
 def waits_for_delayed_retries(test):
     test.set_policy("^jobs$", {"delayed-retry-type": "all", "delayed-retry-min": 20000})
-    test.run(entry(queue_type="quorum"), "apply")
+    test.run(quorum_without_policies(), "apply")
     test.fill(range(10))
-    test.run(entry(limit=2000, queue_type="quorum"), "migrate", "--dry-run", status=3)
+    test.run(quorum_without_policies(limit=2000), "migrate", "--dry-run", status=3)
     assert test.vhost.ready("jobs") == 10
     for _ in range(8):
         test.vhost.channel.basic_reject(test.vhost.channel.basic_get("jobs")[0].delivery_tag)
         time.sleep(1)
-    test.run(entry(limit=2000, queue_type="quorum"), "migrate")
+    test.run(quorum_without_policies(limit=2000), "migrate")
     assert sorted(test.take()) == list(range(10))
 
 
