@@ -52,7 +52,8 @@ temporary other other.retry.v2.5ms
 compare lilyq.ini
 is "$status $(named)" '0 2' "beside entries, another team's are named and no drift"
 like "$err" "'other.retry.v2.5ms.lilyq-migrate'[^']* return by themselves" 'that of a bucket needs no run'
-mapfile -t queues < <("$lilyq" plan -q -o definitions lilyq.ini | jq -r '.queues[].name')
+planned planned.json lilyq.ini
+mapfile -t queues < <(jq -r '.queues[].name' planned.json)
 temporary "${queues[@]}"
 compare lilyq.ini
 is "$status $(named)" "3 $((${#queues[@]} + 2))" "an entry's own are drift, each with its name"

@@ -35,7 +35,7 @@ at_least 4.3 && remedy='its plugin is archived'
 refused 4 "has no type 'x-delayed-message': $remedy" \
     '.exchanges += [{name: "p", type: "x-delayed-message"}]' "${managed[@]}"
 refused 2 'a stream needs the management API' '.queues[1].arguments."x-queue-type" = "stream"'
-refused 2 'policies need a preflight' "$(policy p idle 0 '"max-length": 1')"
+refused 2 'setting policies needs the management API' "$(policy p idle 0 '"max-length": 1')"
 refused 4 "does not know the key 'typo'" \
     "$(policy a none 1 'expires: 1') | $(policy b none 0 'typo: 1')" "${managed[@]}"
 if at_least 4.0; then
@@ -104,7 +104,7 @@ queue work 'queue_type = quorum' 'retry_attempts = 1' >lilyq.ini
 write "$(policy p idle 0 '"max-length": 1')"' | .bindings += [
     {source: "in", destination: "work", routing_key: "w.*"},
     {source: "orders", destination: "idle", routing_key: "work"}]'
-"$lilyq" plan lilyq.ini d.json >plan.json
+"$lilyq" plan -q --fail-on never lilyq.ini d.json >plan.json
 apply plan.json lilyq.ini d.json "${managed[@]}" --policies
 exits 0 'entries and definitions are applied together, from a saved plan'
 run "$lilyq" diff --url "$url" "${managed[@]}" --policies --owns-vhost lilyq.ini d.json

@@ -96,7 +96,8 @@ is_linked() {
 }
 
 queue work >lilyq.ini
-"$lilyq" plan -o definitions lilyq.ini | jq 'del(.vhosts, (.[] | arrays)[].vhost)' >d.json
+"$lilyq" plan -q --fail-on never -o definitions lilyq.ini |
+    jq 'del(.vhosts, (.[] | arrays)[].vhost)' >d.json
 new_vhost
 apply lilyq.ini
 upstream=$vhost upstream_url=$url

@@ -29,7 +29,7 @@ END
 
 # part NAME [FILE...]: the exchanges, queues and policies that it chooses
 part() {
-    "$lilyq" plan -o definitions --only "$@" base.json 2>/dev/null |
+    "$lilyq" plan --fail-on never -o definitions --only "$@" base.json 2>/dev/null |
         jq -r '[.exchanges, .queues, .policies // [] | map(.name) | sort | join(" ")] | join(" | ")'
 }
 
@@ -46,8 +46,9 @@ is "$(part mails)" 'dead lost | unrouted | big mails' 'or with its dead-letter r
 run "$lilyq" plan --only order --only nothing base.json
 exits 2 'unknown names are refused'
 like "$err" "'order'; did you mean 'orders'.*named 'nothing'" 'all at once'
-run "$lilyq" lint --only orders base.json
-exits 2 'lint judges definitions whole'
+run "$lilyq" lint --fail-on never -o json --only orders base.json
+exits 0 'lint takes a part too'
+hasnt "$out" mail.big 'and reports nothing of the rest'
 
 new_vhost
 declare_queue refunds '{"durable": true}'
@@ -60,8 +61,9 @@ is "$(contents | jq -r '.queues | map(.name) | sort | join(" ")')" \
     'mail neighbour orders refunds unrouted waiting' 'which is all that is declared'
 run "$lilyq" diff --url "$url" "${managed[@]}" base.json --only orders --owns-vhost
 is "$status $out" '0 ' 'the rest is neither missing nor left over'
-run "$lilyq" diff --url "$url" base.json --only orders
-exits 0 'over AMQP too'
+run "$lilyq" diff --url "$url" --fail-on missing,different,unexpected,shadowed base.json \
+    --only orders
+exits 0 'over AMQP too, apart from the bindings'
 api POST "bindings/$vhost/e/shop/q/orders" '{"routing_key": "old"}'
 run "$lilyq" diff --url "$url" "${managed[@]}" base.json --only orders
 like "$status $out" "^3 .*'old'" 'a further binding of the queue is drift'
@@ -78,7 +80,7 @@ is "$(part audit lilyq.ini)" 'orders | audit | ' "and a queue of the file an ent
 new_vhost
 for name in audit second; do
     for format in tree json dot; do
-        run "$lilyq" plan -o $format lilyq.ini base.json --only $name
+        run "$lilyq" plan --fail-on never -o $format lilyq.ini base.json --only $name
         exits 0 "$name as $format"
     done
     run "$lilyq" diff --url "$url" "${managed[@]}" -o junit lilyq.ini base.json --only $name

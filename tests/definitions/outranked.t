@@ -186,7 +186,7 @@ like "$status $out" "^0 .*'first'.*'theirs'.* instead for queue 'app'" \
 
 if at_least 4.0; then
     new_vhost
-    { queue work 'queue_type = quorum' && printf '[broker]\npolicies = yes\n'; } >lilyq.ini
+    queue work 'queue_type = quorum' >lilyq.ini
     on_broker apply lilyq.ini
     for limit in 5000 20; do
         api PUT "operator-policies/$vhost/cap" \
@@ -199,8 +199,8 @@ if at_least 4.0; then
     has "$out" LQ016 'lint warns too'
     hasnt "$out" 'policies = yes' 'and does not advise what is set'
     new_vhost
-    { queue work 'queue_type = quorum' 'retry_attempts = 1' && queue old 'retry_attempts = 1' &&
-        printf '[broker]\npolicies = yes\n'; } >lilyq.ini
+    { queue work 'queue_type = quorum' 'retry_attempts = 1' && queue old 'retry_attempts = 1'; } \
+        >lilyq.ini
     on_broker apply lilyq.ini
     api PUT "policies/$vhost/top" '{"pattern": ".", "priority": 9999, "definition": {"max-length": 900}}'
     on_broker lint lilyq.ini
@@ -250,7 +250,7 @@ is "$status $(codes d.json)" '0 ' 'until those keys are taken out'
 # routed FILTER WHY: the ignored policy is no drift in a file with that change
 routed() {
     write "$lazy | $1"
-    "$lilyq" plan -q -o definitions d.json >export.json
+    "$lilyq" plan -q --fail-on never -o definitions d.json >export.json
     run "$lilyq" diff --definitions export.json d.json
     is "$status $out" '0 ' "it is no drift if $2"
 }

@@ -91,9 +91,11 @@ def verdicts(vhost, document, forms):
 
 def write_forms(entries, options):
     """Write both forms; return the definitions, and the arguments of each form."""
-    Path("entries.ini").write_text("".join(entry.ini() for entry in entries))
-    version = ["--broker-version", setting("VERSION")] if options else []
-    planned = json.loads(lilyq("plan", "-o", "definitions", *options, *version, "entries.ini")[1])
+    # Only the changes with '--policies' are about lilyq's policies.
+    Path("entries.ini").write_text("[broker]\npolicies = no\n"
+                                   + "".join(entry.ini() for entry in entries))
+    planned = json.loads(lilyq("plan", "--fail-on", "never", "-o", "definitions", *options,
+                               "--broker-version", setting("VERSION"), "entries.ini")[1])
     document = {part: [{key: value for key, value in item.items() if key != "vhost"}
                        for item in planned.get(part, [])] for part in PARTS}
     Path("definitions.json").write_text(json.dumps({part: document[part] for part in PARTS[:-1]}))

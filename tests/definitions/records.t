@@ -78,7 +78,8 @@ drifts() {
 
 write .
 for format in tree json definitions; do
-    run env -u APP_PASSWORD -u FAR_PASSWORD "$lilyq" plan --whole-file -o "$format" d.json
+    run env -u APP_PASSWORD -u FAR_PASSWORD "$lilyq" plan --fail-on never --whole-file \
+        -o "$format" d.json
     like "$status $out" '^0 .*max-channels' "plan -o $format needs no variable"
     printf '%s\n' "$out" "$err" >>"$seen"
 done
