@@ -101,7 +101,7 @@ api POST "bindings/$vhost/e/events/q/audit" '{"routing_key":"order.*"}'
 run "$lilyq" apply events.ini
 has "$err" "queue 'audit' with key 'order.*' would stop matching" \
     'apply names the bindings that need a topic exchange'
-run env -u LILYQ_MANAGEMENT_URL "$lilyq" apply events.ini
+run env -u LILYQ_MANAGEMENT_URL "$lilyq" apply --no-policies events.ini
 has "$err" 'wildcard bindings, which only the management API shows, would stop matching' \
     'over AMQP it says that it cannot see them'
 

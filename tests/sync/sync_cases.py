@@ -174,12 +174,15 @@ def syncs_entries_and_their_policies(test):
     assert (type_of(test), test.take()) == ("quorum", list(range(10)))
 
 
-def changes_a_policy_of_definitions_beside_entries(test):
-    """Without --policies, the entries get no policies of their own."""
+def changes_a_policy_of_definitions_beside_entries(test, policies):
+    """With `policies = no`, the entries get no policies of their own."""
+    head = "" if policies == "by default" else "[broker]\npolicies = no\n"
     for limit in 10, 20:
         save(test, "d.json", {"policies": [policy("cap", "^other$", max_length=limit)]})
-        test.run(entry(queue_type="quorum"), "sync", "--yes", "lilyq.ini", "d.json")
-        assert test.vhost.topology().policies == {"cap": ("^other$", {"max-length": limit})}
+        test.run(head + entry(queue_type="quorum"), "sync", "--yes", "lilyq.ini", "d.json")
+        found = test.vhost.topology().policies
+        assert found.pop("cap") == ("^other$", {"max-length": limit}), found
+        assert not found if head else "lilyq-at-least-once" in found, found
 
 
 def resumes_after_a_kill(test):
@@ -345,7 +348,7 @@ CASES = [
     (guards_messages_against_a_changed_policy,),
     (says_what_it_cannot_end,),
     (syncs_entries_and_their_policies,),
-    (changes_a_policy_of_definitions_beside_entries,),
+    *((changes_a_policy_of_definitions_beside_entries, each) for each in ("by default", "none")),
     (resumes_after_a_kill,),
     (follows_the_default_queue_type,),
     (syncs_a_whole_file,),

@@ -92,6 +92,18 @@ def advises_apply_only_where_it_duplicates_nothing(test, edit):
     assert sorted(number for name in queues(test) for number in take(test, name)) == [1, 2]
 
 
+def removes_an_entry_with_policies_and_without_an_owner(test, keys):
+    former = entry(queue_type="quorum") + entry("mail", queue_type="quorum")
+    edited = entry(queue_type="quorum", **keys)
+    lilyq(test, former, "apply", owner=None)
+    save(test, "old.ini", former)
+    test.fill([1])
+    deploy(test, edited, "--against", "old.ini", owner=None)
+    lilyq(test, edited, "diff", owner=None)
+    assert "mail" not in queues(test) and take(test, "jobs") == [1]
+    assert "lilyq-at-least-once" in test.vhost.topology().policies, test.vhost.topology()
+
+
 def advises_a_way_to_remove_an_entry_with_policies(test, keys, *options):
     former = POLICIES + entry(queue_type="quorum") + entry("mail", queue_type="quorum")
     edited = POLICIES + entry(queue_type="quorum", **keys)
@@ -287,7 +299,9 @@ if __name__ == "__main__":
         (blames_no_loss_of_retries_on_an_unbound_subscriber,),
         (warns_if_only_a_bounded_dead_letter_queue_is_left,),
         *((advises_a_restart_only_once_the_new_buckets_exist, keys) for keys in ({}, REPLACED)),
-        *((advises_a_way_to_remove_an_entry_with_policies, keys, "--policies")
+        *((removes_an_entry_with_policies_and_without_an_owner, keys)
+          for keys in ({}, {"limit": 2000})),
+        *((advises_a_way_to_remove_an_entry_with_policies, keys, "--dlq-retention", "1d")
           for keys in ({}, {"limit": 2000})),
         (advises_a_way_to_remove_an_entry_with_policies, {}, "--policy-name", "shop",
          "--priority", "3", "--dlq-retention", "1d 2h")]))
