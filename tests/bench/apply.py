@@ -23,6 +23,7 @@ IMPORT = "POST /api/definitions"
 LOOP = "rabbitmq-c"
 LINKED = "rabbitmq-c with libcurl"  # which lilyq loads at every start
 ADMIN = "rabbitmqadmin"
+WITHOUT_BINDINGS = "--fail-on missing,different,unexpected,shadowed"  # AMQP does not show them
 
 
 def declare(method: str, topology: str, vhost: str, port: int | None = None) -> Sample:
@@ -51,6 +52,19 @@ def declare_new(method: str, topology: str, vhost: str) -> Sample:
     return sample
 
 
+def declare_in_new_vhost(method: str, topology: str) -> Sample:
+    """Do so in a vhost that is deleted afterwards."""
+    with broker.Vhost("bench") as vhost:
+        return declare_new(method, topology, vhost.name)
+
+
+def declare_on_new_broker(method: str) -> Sample:
+    """Do so with the topology "large", on a broker that is discarded afterwards."""
+    with node.discarding() as stack:
+        declare_in_new_vhost(method, "small")  # a new broker first loads its code
+        return declare_new(method, "large", stack.enter_context(broker.Vhost("bench")).name)
+
+
 def jobs_for(state: str, run: Callable[[str], Sample], *methods: str) -> list[Job]:
     """Return a job for each method; those that do not use lilyq are baselines."""
     return [Job(f"{method}, {state}", partial(run, method),
@@ -76,10 +90,7 @@ def write_admin_script(topology: str, document: dict) -> bool:
 
 def one_entry(bench: Bench) -> None:
     """Declare one entry with three buckets: in a new vhost, and again."""
-    def new(method: str) -> Sample:
-        with broker.Vhost("bench") as empty:
-            return declare_new(method, "small", empty.name)
-
+    new = partial(declare_in_new_vhost, topology="small")
     document = write_topology("small", "small")
     with broker.Vhost("bench") as vhost:
         repeat = partial(declare, topology="small", vhost=vhost.name)
@@ -95,16 +106,10 @@ def one_entry(bench: Bench) -> None:
 
 def first(bench: Bench) -> None:
     """Declare the large topology in a new vhost."""
-    def new(method: str) -> Sample:
-        with node.discarding() as stack:
-            with broker.Vhost("bench") as vhost:  # a new broker first loads its code
-                declare(method, "small", vhost.name)
-            return declare_new(method, "large", stack.enter_context(broker.Vhost("bench")).name)
-
     write_topology("small", "small")
     bench.say(f"{len(write_large()['queues'])} queues")
     amqp, direct, imported, api, definitions, loop = bench.measure(
-        1, *jobs_for("new", new, AMQP, DIRECT, IMPORT, API, DEFINITIONS, LOOP))
+        1, *jobs_for("new", declare_on_new_broker, AMQP, DIRECT, IMPORT, API, DEFINITIONS, LOOP))
     recent = broker.version() >= (4, 1)
     for job in direct, api:
         bench.ratio(job, imported, 0.6 if recent else 0.65)
@@ -115,6 +120,28 @@ def first(bench: Bench) -> None:
     bench.ratio(definitions, imported, 1)
 
 
+def quorum(bench: Bench) -> None:
+    """Declare quorum entries with their policies, one and many: in a new vhost, and again."""
+    def policies(vhost: str) -> list[dict]:
+        return sorted(broker.api("GET", f"policies/{vhost}"), key=lambda each: each["name"])
+
+    version = f"--broker-version {broker.setting('VERSION')}"  # which apply asks the broker for
+    for topology, count, rounds, new in (
+            ("small", 1, size(7), partial(declare_in_new_vhost, topology="small")),
+            ("large", size(100, 2), 1, declare_on_new_broker)):
+        document = write_topology(topology, "quorum", count, options=version)
+        name = f"{len(document['queues'])} quorum queues"
+        bench.ratio(*bench.measure(rounds, *jobs_for(f"{name}, new", new, API, IMPORT)))
+        with node.discarding() as stack:
+            vhost = stack.enter_context(broker.Vhost("bench")).name
+            declare_new(API, topology, vhost)
+            applied = policies(vhost)
+            repeat = partial(declare, topology=topology, vhost=vhost)
+            bench.ratio(*bench.measure(size(5), *jobs_for(f"{name}, again", repeat, API, IMPORT)))
+            declare(IMPORT, topology, vhost)
+            assert applied and policies(vhost) == applied, "the import sets other policies"
+
+
 def measure_repeats(bench: Bench, vhost: str) -> None:
     """Measure apply and diff where nothing differs."""
     repeat = partial(declare, topology="large", vhost=vhost)
@@ -123,7 +150,7 @@ def measure_repeats(bench: Bench, vhost: str) -> None:
     _, amqp, amqp_definitions, amqp_diff = bench.measure(
         size(3), *jobs_for("again", repeat, DIRECT, AMQP),
         Job("apply of definitions over AMQP, again", command(f"apply {plain} large.json")),
-        Job("diff over AMQP", command(f"diff {plain} large.ini")))
+        Job("diff over AMQP", command(f"diff {plain} {WITHOUT_BINDINGS} large.ini")))
     definitions, api, get, diff, diff_definitions = bench.measure(
         size(5), *jobs_for("again", repeat, DEFINITIONS, API),
         baseline("GET /api/definitions", partial(node.curl, f"definitions/{vhost}")),
@@ -279,4 +306,4 @@ def connections(bench: Bench) -> None:
         bench.limit(f"{verb}, connections for {len(names)} vhosts, as for 2", count, few[verb])
 
 
-PARTS = (one_entry, connections, again, drift, first, whole_file)
+PARTS = (one_entry, connections, again, drift, first, quorum, whole_file)

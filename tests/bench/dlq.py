@@ -23,11 +23,11 @@ MCP_MESSAGES = size(1000, 10)
 
 
 @contextlib.contextmanager
-def deployed(queue_type: str, options: str = "") -> Iterator[broker.Vhost]:
+def deployed(queue_type: str) -> Iterator[broker.Vhost]:
     """Yield a vhost with the entry "jobs" of lilyq.ini."""
     Path("lilyq.ini").write_text(entry(limit=10**6, dlq_limit=10**6, queue_type=queue_type))
     with broker.Vhost("bench") as vhost:
-        lilyq(f"apply -q {options} {node.managed(vhost.name)}")
+        lilyq(f"apply -q {node.managed(vhost.name)}")
         yield vhost
 
 
@@ -41,7 +41,7 @@ def show(bench: Bench) -> None:
     """Compare dlq show with a consumer that only takes and requeues."""
     count = size(10_000, 50)
     for queue_type in QUEUE_TYPES:
-        with deployed(queue_type, "--policies") as vhost:
+        with deployed(queue_type) as vhost:
             url = node.url(vhost.name)
             timed(BUILD / "tests/broker/carry", "-w", 1000, url, "fill", "", DLQ, count, BODY_BYTES)
             # Only a quorum queue has a delivery limit to ask the API for.

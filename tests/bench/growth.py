@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 import timing
-from timing import command
+from timing import PLAN, WARNED, command
 from verdict import Bench, Job
 
 ROUNDS = timing.size(3)
@@ -107,7 +107,7 @@ def lint(bench: Bench) -> None:
     runs = []
     for size in queues, queues // 10:
         Path(f"{size}.json").write_text(json.dumps(services(size)))
-        runs.append(command(f"lint --all-queues --definitions {size}.json",
+        runs.append(command(f"lint --all-queues --fail-on error --definitions {size}.json",
                             says=f"0 errors, {size // 4} warnings, 0 notes"))
     bench.growth(ROUNDS, Job(f"lint --all-queues, {queues} queues", runs[0], max_mib=200), runs[1])
 
@@ -121,10 +121,12 @@ def copies(bench: Bench) -> None:
     document = {kind: [renamed(item, copy) for copy in range(10) for item in items]
                 for kind, items in timing.write_large().items()}
     Path("copies.json").write_text(json.dumps(document))
-    for words in "plan -q {0}", "diff -q --definitions {0} {0}":
-        job = Job(f"{words.split()[0]} of definitions, {len(document['queues'])} queues",
-                  command(words.format("copies.json")), max_mib=230)
-        bench.growth(ROUNDS, job, command(words.format("large.json")))
+    for words, status in (PLAN + " -q {0}", WARNED), ("diff -q --definitions {0} {0}", 0):
+        large, tenth = (command(words.format(file), statuses=(status,))
+                        for file in ("copies.json", "large.json"))
+        job = Job(f"{words.split()[0]} of definitions, {len(document['queues'])} queues", large,
+                  max_mib=230)
+        bench.growth(ROUNDS, job, tenth)
 
 
 def references(bench: Bench) -> None:
@@ -194,7 +196,7 @@ def sections(bench: Bench) -> None:
     for shape, per_entry in ("ten for each entry", 10), ("all for one entry", largest):
         for size in largest, largest // 10:
             Path(f"{size}.ini").write_text(subscribers(size, max(1, size // per_entry)))
-            timing.save(f"{size}.json", bench.program, "plan", "-qo", "definitions", f"{size}.ini")
+            timing.save_plan(f"{size}.json", f"-o definitions {size}.ini")
         for words in "plan -q {0}.ini", "lint {0}.ini", "diff --definitions {0}.json {0}.ini":
             # releases up to 1.2.0 refuse the sections
             job = Job(f"{words.split()[0]}, {largest} further bindings, {shape}",

@@ -11,18 +11,19 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from timing import generate, save, write_large
+from timing import PLAN, WARNED, generate, save_plan, write_large
 from verdict import Bench
 
 MAX_RATIO = 1.05  # to the last release
 
 
 def millions(program: str, words: str) -> float:
-    """Return the millions of instructions of a run, which must succeed."""
+    """Return the millions of instructions of a run, which must succeed, or warn if it is PLAN."""
     with tempfile.NamedTemporaryFile("r") as profile:
-        subprocess.run(["valgrind", "-q", "--tool=callgrind",
-                        f"--callgrind-out-file={profile.name}", program, *words.split(), "-q"],
-                       env={"PATH": os.environ["PATH"]}, stdout=subprocess.DEVNULL, check=True)
+        run = subprocess.run(
+            ["valgrind", "-q", "--tool=callgrind", f"--callgrind-out-file={profile.name}", program,
+             *words.split(), "-q"], env={"PATH": os.environ["PATH"]}, capture_output=True)
+        assert run.returncode == (WARNED if words.startswith(PLAN) else 0), run.stderr[-2000:]
         return int(re.search(r"^summary: (\d+)", profile.read(), re.MULTILINE)[1]) / 1e6
 
 
@@ -32,11 +33,11 @@ def count(bench: Bench) -> None:
         return
     queues = len(write_large()["queues"])
     generate("small.ini", "small")
-    save("large.json", bench.release,
-         *"plan -q -o definitions --policies --broker-version 4.2 large.ini".split())
-    jobs = {"plan, one entry": "plan small.ini"}
+    save_plan("large.json", "-o definitions --policies --broker-version 4.2 large.ini",
+              bench.release)
+    jobs = {"plan, one entry": f"{PLAN} small.ini"}
     for kind, file in ("entries", "large.ini"), ("definitions", "large.json"):
-        for words in "plan", "lint --fail-on error", "diff --definitions large.json":
+        for words in PLAN, "lint --fail-on error", "diff --definitions large.json":
             jobs[f"{words.split()[0]}, {queues} queues as {kind}"] = f"{words} {file}"
     policy = {"name": "p", "pattern": ".*", "definition": {"consumer-timeout": 86400000}}
     Path("policy.json").write_text(json.dumps({"policies": [policy]}))

@@ -3,7 +3,7 @@
 import subprocess
 from pathlib import Path
 
-from timing import BUILD, command, generate, save, size, timed, write_large
+from timing import BUILD, PLAN, WARNED, command, generate, save_plan, size, timed, write_large
 from verdict import Bench, Job, baseline
 
 ROUNDS = size(5)
@@ -18,13 +18,18 @@ def plan(bench: Bench) -> None:
     """Measure each format, and the phases within the process."""
     queues = f"{len(write_large()['queues'])} queues"
     generate("plain.ini", "plain")
+    with open("plain.ini", "a", encoding="utf-8") as file:
+        print("[broker]\npolicies = yes", file=file)  # the default, except in releases before 2.0
     bench.measure(ROUNDS, baseline("starting any process", lambda: timed("true")),
                   Job("start-up alone", command("--version")),
-                  *(Job(f"plan -o {form}, {queues}", command(f"plan -o {form} large.ini"))
+                  *(Job(f"plan -o {form}, {queues}",
+                        command(f"{PLAN} -o {form} large.ini", statuses=(WARNED,)))
                     for form in ("tree", "definitions", "dot", "mermaid")))
-    for name, file, max_mib in (queues, "large.ini", 20), ("10000 entries", "plain.ini", None):
-        save("saved.json", bench.program, "plan", "-q", file)
-        beside_jq(bench, Job(f"plan, {name}", command(f"plan {file}"), max_mib), "saved.json", 0.45)
+    for name, file, status, max_mib in ((queues, "large.ini", WARNED, 20),
+                                        ("10000 entries", "plain.ini", 0, None)):
+        save_plan("saved.json", file)
+        job = Job(f"plan, {name}", command(f"{PLAN} {file}", statuses=(status,)), max_mib)
+        beside_jq(bench, job, "saved.json", 0.45)
         times = subprocess.check_output([BUILD / "bench/phases", str(ROUNDS), file]).split()
         for phase, millis in zip(("parse", "plan", "render"), times):
             bench.figure(f"ms to {phase}", float(millis))
@@ -33,8 +38,8 @@ def plan(bench: Bench) -> None:
 def diff(bench: Bench) -> None:
     """Measure diff against definitions and against a saved plan."""
     name = f"diff, {len(write_large()['queues'])} queues"
-    save("saved.json", bench.program, "plan", "-q", "large.ini")
-    save("live.json", bench.program, "plan", "-q", "-o", "definitions", "large.ini")
+    save_plan("saved.json", "large.ini")
+    save_plan("live.json", "-o definitions large.ini")
     Path("empty.json").write_text('{"exchanges": [], "queues": [], "bindings": []}')
     in_sync = Job(f"{name} in definitions", command("diff -q --definitions live.json large.ini"))
     beside_jq(bench, in_sync, "live.json", 0.8)

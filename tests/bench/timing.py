@@ -12,6 +12,9 @@ from verdict import Sample
 HERE = Path(__file__).resolve().parent
 BUILD = Path(os.environ["BUILD"])
 SMALL = bool(os.environ.get("BENCH_SMALL"))
+# What a bare `plan` does. Releases before 2.0 lint only with the option.
+PLAN = "plan --fail-on warning"
+WARNED = 3  # its status for classic entries with retries, which get LQ001
 
 
 def size(full: int, small: int = 1) -> int:
@@ -58,11 +61,16 @@ def generate(file: str, *kind: object) -> None:
     save(file, HERE / "generate", *kind)
 
 
-def write_topology(name: str, *kind: object) -> dict:
+def save_plan(file: str, words: str, program: str | None = None) -> None:
+    """Write a plan to a file, whatever warnings it gets."""
+    save(file, program or os.environ["LILYQ"], "plan", "-q", "--fail-on", "error", *words.split())
+
+
+def write_topology(name: str, *kind: object, options: str = "") -> dict:
     """Generate NAME.ini, and the same as definitions without a vhost in NAME.json; return these."""
     generate(f"{name}.ini", *kind)
-    document = json.loads(subprocess.check_output(
-        [os.environ["LILYQ"], "plan", "-q", "-o", "definitions", f"{name}.ini"]))
+    save_plan(f"{name}.json", f"-o definitions {options} {name}.ini")
+    document = json.loads(Path(f"{name}.json").read_text())
     for items in document.values():
         for item in items:
             item.pop("vhost", None)
