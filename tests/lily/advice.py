@@ -12,6 +12,7 @@ from harness import program
 
 QUORUM = {"queue_type": "quorum"}
 RETRY = {"retry_attempts": 1}
+DLQ_BOUNDS = "dead_letter_max_messages", "dead_letter_max_bytes"
 
 
 def printed(pattern, text):
@@ -28,8 +29,16 @@ def follow(service, advice):
     for_ini = r"(?:'\w+ = \w+'(?: and)? )+in \[broker\] of lilyq\.ini"
     for settings in re.findall(for_ini, advice):
         service.configure(*re.findall(r"'(.+?)'", settings))
-    for key, value in re.findall(r"(\w+) = ([^\s,;:']+)", re.sub(for_ini, "", advice)):
+    from_ini = r"remove '(\w+ = \w+)'"
+    for setting in re.findall(from_ini, advice):
+        service.ini.write_text(service.ini.read_text().replace(f"{setting}\n", ""))
+    for key, value in re.findall(r"(\w+) = ([^\s,;:']+)",
+                                 re.sub(f"{for_ini}|{from_ini}", "", advice)):
         entry[key] = lily.Verbatim(value)
+    for bounds, value in re.findall(r"set (retention\..+?|both bounds .+?) to (\d+)", advice):
+        keys = (DLQ_BOUNDS if bounds == "both bounds of the dead-letter queue"
+                else re.findall(r"retention\.(\w+)", bounds))
+        entry["retention"] = {**entry["retention"], **dict.fromkeys(keys, lily.Verbatim(value))}
     for key in re.findall(r"leave (\w+) out", advice):
         del entry[key]
     service.write(*others, entry)
@@ -82,6 +91,10 @@ FINDINGS = {
 def lint_finding_ends(service, code, ownership, choice):
     """Follow that one of the advice's alternatives which has the word `choice`."""
     entries = FINDINGS[code]
+    if choice == "remove":
+        service.configure("policies = no")
+    elif ownership == "external" and choice != "manage_external":
+        service.configure("manage_external = yes")
     service.write(*(entries if ownership == "managed" else map(lily.external, entries)))
     alternatives = re.split(r"[,;] (?:or|use) ", lint_advice(service, code)[0])
     chosen = [each for each in alternatives if choice in each]
@@ -185,8 +198,11 @@ CASES = [
     *((renamed_entry_keeps_its_messages, adviser) for adviser in ("diff", "apply")),
     *((external_entry_gets_deployed, state, *command) for state in ("different", "missing")
       for command in (["sync", "--yes"], ["diff"])),
-    *((lint_finding_ends, code, ownership, "policies")
-      for code in ("LQ001", "LQ002", "LQ016", "LQ037") for ownership in ("managed", "external")),
+    *((lint_finding_ends, code, ownership, choice) for code in ("LQ001", "LQ037")
+      for ownership in ("managed", "external") for choice in ("queue_type", "no bound")),
+    *((lint_finding_ends, code, ownership, choice) for code in ("LQ002", "LQ016")
+      for ownership, choice in (("managed", "remove"), ("external", "remove"),
+                                ("external", "manage_external"))),
     *((lint_finding_ends, code, "managed", "leave")
       for code in ("LQ004", "LQ005", "LQ007", "LQ008", "LQ037")),
     *((lint_finding_ends, code, "managed", "retry_attempts")

@@ -17,7 +17,7 @@ INVALID = 2
 
 def lilyqs_plan(project):
     """Return the plan in the form of `lily-client plan`, or None if the file is invalid."""
-    result = project.lilyq("plan", "-o", "json", status=None)
+    result = project.lilyq("plan", "-o", "json", "--fail-on", "never", status=None)
     if result.status == INVALID:
         return None
     assert result.status == 0, str(result)

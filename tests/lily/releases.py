@@ -47,7 +47,7 @@ def roll_out(service):
 
 
 def install(service, *entries):
-    service.configure("owner = shop", "policies = yes")
+    service.configure("owner = shop")
     service.write(*entries)
     service.lilyq("sync", "--yes")
     roll_out(service)
@@ -69,7 +69,7 @@ def finish(service):
     service.stop(service.publishers)
     check_service(service)
     service.lilyq("diff")
-    plan = json.loads(service.lilyq("plan", "-o", "json").stdout)
+    plan = json.loads(service.lilyq("plan", "-o", "json", "--fail-on", "never").stdout)
     queues = service.vhost.topology().queues
     queues.pop("lilyq.owner.shop", None)
     assert queues == {each["name"]: each["arguments"] for each in plan["queues"]}, queues

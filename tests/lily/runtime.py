@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import sys
 import uuid
 
@@ -42,8 +43,9 @@ def both_declare_the_same(service, ownership, seed):
     by_lily = declared(service)
     deployed = with_ownership(service, ownership, entries)
     service.write(*deployed)
-    service.lilyq("diff")
+    service.lilyq("diff", "--no-policies")  # Lily sets none
     service.lilyq("apply")
+    service.lilyq("diff")
     assert declared(service) == by_lily, declared(service) ^ by_lily
 
     with broker.Vhost("lily") as empty:
@@ -65,10 +67,9 @@ def await_dead_letters(service, count):
 
 
 def retries_wait_as_planned(service, queue_type):
-    service.configure("policies = yes")
     service.write(lily.entry(queue_type=queue_type, retry_attempts=3, retry_backoff_millis=170,
                              retry_jitter_ratio=0.35))
-    plan = json.loads(service.lilyq("plan", "-o", "json").stdout)
+    plan = json.loads(service.lilyq("plan", "-o", "json", "--fail-on", "never").stdout)
     service.lilyq("apply")
     service.start_consumers()
     publisher = service.start_publisher()
@@ -86,7 +87,6 @@ def retries_wait_as_planned(service, queue_type):
 
 
 def dead_letters_are_replayed(service, ownership, queue_type):
-    service.configure("policies = yes")
     service.write(*with_ownership(service, ownership, [
         lily.entry(queue_type=queue_type, retry_attempts=1, retry_backoff_millis=100)]))
     service.lilyq("apply")
@@ -105,6 +105,50 @@ def dead_letters_are_replayed(service, ownership, queue_type):
     assert outcomes(service, exhausted) == [(0, "retryable"), (1, "retryable"), (0, "done")]
     assert outcomes(service, permanent) == [(0, "permanent"), (0, "done")]
     assert len({(each["n"], each["event"]) for each in service.attempts()}) == 2, "a new event id"
+
+
+def policies_in_force(service):
+    """Return by queue the name of its policy and that policy's keys."""
+    path = f"queues/{service.vhost.name}?columns=name,policy,effective_policy_definition"
+    return {each["name"]: (each.get("policy"), each.get("effective_policy_definition") or {})
+            for each in broker.api("GET", path)}
+
+
+def a_newcomer_needs_no_option(service, files):
+    service.write(lily.entry(queue_type="quorum", retry_attempts=2, retry_backoff_millis=100))
+    prefix = "lilyq"
+    if files == "with init":
+        service.ini.write_text(service.lilyq("init").stdout)
+        prefix += "-" + re.search(r"(?m)^policy_name = (.+)", service.ini.read_text())[1]
+    for command in "plan", "apply":
+        result = service.lilyq(command)
+        assert "warning" not in result.stderr, str(result)
+    service.lilyq("diff")
+
+    sources = [lily.CREATED, *(f"{lily.CREATED}.retry.v2.{delay}ms" for delay in (100, 200))]
+    expected = dict.fromkeys(sources, (f"{prefix}-at-least-once", "at-least-once"))
+    if broker.version() >= (4, 0):  # older ones have no default delivery limit
+        expected[DLQ] = f"{prefix}-dlq", None
+    service.wait_until(lambda: expected.items() <= {
+        queue: (name, keys.get("dead-letter-strategy"))
+        for queue, (name, keys) in policies_in_force(service).items()}.items(),
+        f"these policies are in force: {expected}")
+
+    service.start_consumers()
+    publisher = service.start_publisher()
+    retried, exhausted = publisher.publish(failures=2), publisher.publish(failures=9)
+    service.await_done([retried])
+    assert outcomes(service, retried) == [(0, "retryable"), (1, "retryable"), (2, "done")]
+    await_dead_letters(service, 1)
+    for _ in range(25):  # more often than the default delivery limit allows
+        viewer = service.vhost.connect()
+        assert viewer.basic_get(DLQ)[0]
+        broker.disconnect(viewer)
+        await_dead_letters(service, 1)
+    service.mended.touch()
+    service.lilyq("dlq", "replay", lily.CREATED, "--yes")
+    service.await_done([exhausted])
+    service.lilyq("diff")  # Lily's own declarations changed nothing
 
 
 def send(channel, exchange, key, number, headers):
@@ -149,7 +193,6 @@ BOUNDS = {
 
 
 def the_verdict_holds_at_each_bound(service, queue_type):
-    service.configure("policies = yes")
     service.write(lily.entry(queue_type=queue_type, retry_attempts=1))
     service.lilyq("apply")
     jobs = [(name, over) for name in BOUNDS for over in (0, 1)]
@@ -196,9 +239,9 @@ def printed_permissions_suffice(service, ownership):
     service.write(*with_ownership(service, ownership, [
         lily.entry(retry_attempts=2, retry_backoff_millis=100),
         lily.entry(lily.PAID, exchange_name="billing", queue_type="quorum")]))
-    del service.environment["LILYQ_MANAGEMENT_URL"]  # these users have no tags
-    service.restrict("deployer")
+    service.restrict("deployer", "policymaker")  # the tag for the quorum entry's policies
     service.lilyq("apply")
+    del service.environment["LILYQ_MANAGEMENT_URL"]  # the other users have no tags
     service.restrict("consumer")
     service.start_consumers()
     service.restrict("publisher")
@@ -226,6 +269,7 @@ def manage_external_gives_the_application_no_permission(service):
 
 OWNERSHIPS, TYPES = ("managed", "external"), ("classic", "quorum")
 CASES = [
+    *((a_newcomer_needs_no_option, files) for files in ("with lily.toml alone", "with init")),
     *((dead_letters_are_replayed, each, kind) for each in OWNERSHIPS for kind in TYPES),
     *((the_verdict_holds_at_each_bound, kind) for kind in TYPES),
     (an_empty_exchange_or_key_is_refused,),
