@@ -5,10 +5,11 @@
 # does to the messages of a topology that the contract lets through, says what
 # it measured, and knows which versions of RabbitMQ do so.
 #
-#   deploy [LINE...]      applies the entries of these lines to $vhost; what they
+#   deploy [LINE...]      applies the entries of these lines to $vhost, without the
+#                         policies of lilyq, which prevent some hazards; what they
 #                         leave out are small defaults: exchange "orders", one
 #                         retry after 500 ms, bounds that are never reached
-#   harden [LINE...]      the same with the policies of lilyq
+#   harden [LINE...]      the same with these policies, as by default
 #   messages VERB...      client.py in $vhost
 #   sends WANT NAME EXCHANGE KEY COUNT...   what becomes of so many publishes
 #   ready QUEUE...        prints how many messages are ready in each
@@ -33,15 +34,14 @@ evidence() {
 }
 
 deploy() {
-    entries "$@" >lilyq.ini
+    entries "$@" '[broker]' 'policies = no' >lilyq.ini
     apply -q lilyq.ini
     [[ $status == 0 ]] || bail_out "the topology was not applied: $err"
 }
 
 harden() {
     entries "$@" >lilyq.ini
-    apply -q --policies --management-url "http://127.0.0.1:$BROKER_API_PORT" \
-        lilyq.ini
+    apply -q --management-url "http://127.0.0.1:$BROKER_API_PORT" lilyq.ini
     [[ $status == 0 ]] || bail_out "the topology was not hardened: $err"
 }
 

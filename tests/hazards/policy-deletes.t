@@ -21,7 +21,7 @@ gone() {
 # warns TEXT NAME: lint finds this with an error.
 warns() {
     run "$lilyq" lint --management-url "http://127.0.0.1:$BROKER_API_PORT" \
-        --url "$url" lilyq.ini
+        --url "$url" --fail-on error lilyq.ini
     exits 3 "$2: lint fails"
     has "$(grep -A1 'error: LQ040' <<<"$out")" "$1" "$2: and says what becomes of it"
 }

@@ -2,7 +2,7 @@
 #
 # With at-least-once dead-lettering, by the policies of lilyq, a quorum queue keeps
 # what its full target refuses, and offers it again after three minutes: at first
-# only what was refused that long ago, the rest in the round after (which is shown
+# only what was refused that long ago, the rest in later rounds (which is shown
 # by quorum-at-least-once-timeout.t).
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
