@@ -8,6 +8,7 @@ cluster_size=3
 for ((i = 1; i <= 20; i++)); do
     queue "q$i" 'queue_type = quorum' 'retry_attempts = 4'
 done >quorum.ini
+printf '[broker]\npolicies = no\n' >>quorum.ini # apply reaches each node over AMQP alone
 queue plain 'retry_attempts = 1' >classic.ini
 
 # node_url N: the current vhost by way of node N.

@@ -22,7 +22,7 @@ if at_least 4.3; then
 fi
 
 queue orders 'queue_type = quorum' >lilyq.ini
-apply
+apply "${management[@]}"
 exits 0 'quorum queues are created'
 is "$(api POST "exchanges/$vhost/orders.dlx.v2/publish" '{"properties": {},
     "routing_key": "orders", "payload": "kept", "payload_encoding": "string"}')" \

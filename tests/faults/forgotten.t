@@ -13,9 +13,10 @@
 # shellcheck source=tests/faults/leaderless.sh
 . "$root/tests/faults/leaderless.sh"
 
+export LILYQ_MANAGEMENT_URL=http://127.0.0.1:$BROKER_API_PORT
+
 migrate() {
-    run "$lilyq" migrate --url "$url" \
-        --management-url "http://127.0.0.1:$BROKER_API_PORT" "$@"
+    run "$lilyq" migrate --url "$url" "$@"
     printf '%s\n' "$out" "$err" >>"$seen"
 }
 

@@ -16,6 +16,7 @@ plan() {
     for ((i = 0; i < 5; i++)); do
         queue "q$i" "queue_type = $1" 'retry_attempts = 3'
     done >lilyq.ini
+    printf '[broker]\npolicies = no\n' >>lilyq.ini # the run has only AMQP, through the proxy
     planned want.json lilyq.ini
 }
 

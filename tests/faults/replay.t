@@ -60,7 +60,7 @@ goes_on() {
     local -r journal=$(echo lilyq-replay-*)
     local tally
     cp "$journal" before
-    apply -q
+    apply -q --no-policies
     [[ $1 != *channel ]] || keep_away
     replay --resume "$journal"
     exits 0 "$type: $1: another run finishes it"
@@ -118,7 +118,7 @@ for kind in classic quorum; do
         'and it says so'
 
     # A broker refuses the name of another user, and closes the channel.
-    apply -q
+    apply -q --no-policies
     rm -f lilyq-*
     api DELETE "queues/$vhost/orders/contents"
     new_user "jane-$kind" .\* .\* .\*
@@ -130,7 +130,7 @@ for kind in classic quorum; do
     is "$(framework show orders | jq -r .user_id)" null 'as it goes without'
 
     queue orders "queue_type = $kind" 'retry_attempts = 0' >lilyq.ini
-    "$lilyq" plan >plan.json
+    "$lilyq" plan -q --fail-on never >plan.json
     refill
     consume badly 1
     replay --expect 20 --max-bounces 2

@@ -98,7 +98,7 @@ pair() {
     random_plan >old.ini
     random_plan >new.ini
     new_vhost
-    apply -q old.ini
+    apply -q --management-url "http://127.0.0.1:$BROKER_API_PORT" old.ini
     ((status == 0)) || bail_out "$err"
     add_strangers "$(sed -n 's/^exchange_name = //p;T;q' old.ini)"
     send "$(sed -n 's/^exchange_name = //p;T;q' old.ini)" orders 3
