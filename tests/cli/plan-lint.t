@@ -244,7 +244,9 @@ like "$status $err" "^0 .*not checked: the settings for 'live';" 'a plain plan n
 
 # --- classic queues without bounds -------------------------------------------------
 
-greatest=9223372036854775807 below=9223372036854775806
+# 2^53 is the greatest bound that Terraform and Kubernetes can carry.
+# shellcheck disable=SC2034 # the table below names them
+greatest=9223372036854775807 exact=9007199254740992 below=9007199254740991
 
 # bounded MAIN_MESSAGES MAIN_BYTES DLQ_MESSAGES DLQ_BYTES [LINE...]: an entry whose messages expire.
 bounded() {
@@ -265,6 +267,7 @@ while read -r a b c d expected; do
     is "$(losses printed.json)" "$expected" 'and so do their definitions'
 done <<'END'
 greatest greatest greatest greatest
+exact exact exact exact
 below greatest greatest greatest LQ001
 greatest below greatest greatest LQ001
 greatest greatest below greatest LQ037

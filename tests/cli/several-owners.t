@@ -28,8 +28,13 @@ definitions shop two >json/b.json
 definitions mail three >json/c.json
 cp ini/a.ini json/b.json mixed
 
+run "$lilyq" plan -o definitions ini
+like "$status $out$err" "^2 lilyq: .*'policy_name' differs.*one owner at a time" \
+    'plan prints no policies for owners who each name their own'
 for directory in ini json mixed; do
-    run "$lilyq" plan --fail-on error -o definitions --vhost / "$directory"
+    output=(-o definitions --vhost /)
+    [[ $directory != ini ]] || output=()
+    run "$lilyq" plan "${output[@]}" "$directory"
     is "$status$err" 0 "plan takes the directory $directory"
     is "$(jq '.lilyq_owner' "$out_file")" null 'and gives the plan no owner'
     run "$lilyq" lint "$directory"
@@ -85,11 +90,15 @@ run "$lilyq" diff ini/a.ini many.ini
 unlike "$status $err" '^[^2]|secret|for owner' 'a wrong owner after many errors is not used'
 
 unset LILYQ_URL
-entries shop 'vhost = shop' 'policies = yes' >elsewhere.ini
+entries shop 'vhost = shop' 'policy_priority = 5' >elsewhere.ini
 run "$lilyq" lint ini/a.ini elsewhere.ini
-like "$status $err" "^0 .*'policies' differs from that of another owner, so it is not used" \
+like "$status $err" "^0 .*'policy_priority' differs from that of another owner, so it is not used" \
     'a key on which the files differ counts for none'
-run "$lilyq" plan -o definitions ini/a.ini elsewhere.ini
+run "$lilyq" plan -o definitions --policy-name both ini/a.ini elsewhere.ini
 like "$status $err" "^2 .*'vhost' differs" 'and no virtual host is guessed'
+
+entries shop 'policies = no' >unprotected.ini
+run "$lilyq" plan ini/a.ini unprotected.ini
+like "$status $err" '^3 .*LQ002 .queue:shop.created' "another owner's policies do not hide the lack of them"
 
 done_testing

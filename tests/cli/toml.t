@@ -224,11 +224,11 @@ while read -r header others; do
     echo "${entry//rabbitmq.topology.queues/$header}" | cat - passing.toml >lily.toml
     read -ra files <<<"lily.toml $others"
     for command in plan 'plan -q' lint; do
-        read -ra words <<<"$command"
-        run "$lilyq" "${words[@]}" "${files[@]}"
+        read -ra start <<<"$command"
+        run "$lilyq" "${start[@]}" "${files[@]}"
         is "$status $(cat "$out_file" "$err_file" | grep -o '^lily.toml:.*entry is not read')" \
             '3 lily.toml:1: warning: LQ065 this entry is not read' "$command fails once for [[$header]] $others"
-        run "$lilyq" "${words[@]}" "${files[@]}" --ignore LQ065
+        run "$lilyq" "${start[@]}" "${files[@]}" --ignore LQ065
         unlike "$status $err" '^[^0]|is not read' 'unless that is ignored'
     done
 done <<'END'

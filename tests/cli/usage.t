@@ -338,6 +338,7 @@ usage 'policies need a preflight' \
 usage 'a broker reports its own version' \
     "'--broker-version' is an option of 'plan', 'lint' or 'policies', not of 'apply'" \
     apply --policies --broker-version 4.0
+reserve_port
 for command in apply diff lint; do
     usage "$command has policies or not" \
         "'--policies' and '--no-policies' cannot be used together" \
@@ -345,7 +346,7 @@ for command in apply diff lint; do
     for option in '--priority 1' '--policy-name a' '--dlq-delivery-limit 1' \
         '--dlq-retention 1d'; do
         # shellcheck disable=SC2086 # with its value
-        usage "${option% *} of $command is about policies" \
+        LILYQ_URL=amqp://$closed usage "${option% *} of $command is about policies" \
             "'${option% *}' needs '--policies'" $command -q --no-policies $option - </dev/null
     done
 done

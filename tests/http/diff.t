@@ -89,4 +89,23 @@ is "$status" 1 'it can be stopped'
 is "$(tail -n 1 stopped.err)" 'lilyq: interrupted, nothing compared' 'and says that it was'
 end_peer
 
+# An application's password is for the host that its URL names.
+unset LILYQ_URL LILYQ_PASSWORD LILYQ_MANAGEMENT_URL
+peer good
+"$lilyq" init >entries.ini
+
+# application HOST API: diff with that host in AMQP_URL, and that URL in the file.
+application() {
+    echo "management_url = $2" | cat entries.ini - >application.ini
+    AMQP_URL=amqp://someone:$password@$1/a run "$lilyq" diff application.ini
+}
+
+application "$bad_host" "http://127.0.0.1:$port"
+like "$status $err" '^2 .*the password was not sent' "an application's password is kept from the API of another host"
+ok 'which gets no request' test ! -s requests
+application "$bad_host" "$url"
+exits 3 'an API with a login of its own is asked'
+application 127.0.0.1 "http://127.0.0.1:$port"
+exits 3 'and so is one on the same host'
+
 done_testing

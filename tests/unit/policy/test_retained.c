@@ -6,6 +6,15 @@
 
 #define AT_LEAST_ONCE "dead-letter-strategy=at-least-once"
 
+static void add_quorum_queue(struct lq_live *live, const char *name)
+{
+    struct lq_live_queue *const queue = lq_alloc(live->arena, sizeof(*queue));
+
+    assert_non_null(queue);
+    *queue = (struct lq_live_queue){.name = name, .type = "quorum"};
+    assert_int_equal(lq_live_add_queue(live, queue), LQ_OK);
+}
+
 /* A broker with the quorum queues of the entries "kept" and "gone". */
 static void open_broker(struct lq_live *live, struct lq_arena *arena)
 {
@@ -15,11 +24,7 @@ static void open_broker(struct lq_live *live, struct lq_arena *arena)
     lq_live_init(live, "/", arena);
     live->parts |= LQ_LIVE_HAS_POLICIES;
     for (size_t i = 0; i < COUNT(names); ++i) {
-        struct lq_live_queue *const queue = lq_alloc(arena, sizeof(*queue));
-
-        assert_non_null(queue);
-        *queue = (struct lq_live_queue){.name = names[i], .type = "quorum"};
-        assert_int_equal(lq_live_add_queue(live, queue), LQ_OK);
+        add_quorum_queue(live, names[i]);
     }
 }
 
@@ -131,11 +136,35 @@ static void keeps_the_queues_of_a_removed_entry_without_an_owner(void **state)
     }
 }
 
+static void takes_no_queue_that_would_lose_a_setting(void **state)
+{
+    struct fixture *const fixture = *state;
+    const struct lq_policy_wants wants = {0};
+    struct lq_own_policies policies;
+    struct lq_live live;
+
+    /* lilyq cannot predict whether a broker matches this pattern */
+    open_broker(&live, &fixture->arena);
+    add_quorum_queue(&live, "z\xc3\xa9");
+    add_policy(&live, "lilyq-at-least-once ^(kept)\\z", 0, AT_LEAST_ONCE);
+    add_policy(&live, "theirs ^z\\W+$", 0, "max-length=9");
+    policies = policies_for(fixture, &wants, &live);
+    assert_string_equal(policies.list[0].pattern, "^(kept)\\z");
+
+    open_broker(&live, &fixture->arena);
+    add_policy(&live, "lilyq-at-least-once ^(gone|kept)\\z", 0, AT_LEAST_ONCE);
+    add_policy(&live, "lilyq-dlq dlq", 0, "message-ttl=1000");
+    policies = policies_for(fixture, &wants, &live);
+    assert_string_equal(policies.list[0].pattern, "^(kept)\\z");
+    assert_int_equal(policies.list[1].queue_count, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(keeps_the_limit_that_suits_every_version),
         TEST(keeps_the_queues_of_a_removed_entry_without_an_owner),
+        TEST(takes_no_queue_that_would_lose_a_setting),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
