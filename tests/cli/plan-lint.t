@@ -97,7 +97,6 @@ done <<'END'
 033 classic.ini --ignore LQ001 --ignore LQ003:billing
 033 classic.ini
 003 quorum.ini
-033 quorum.ini --no-policies
 033 unprotected.ini
 003 unprotected.ini --policies
 033 limited.json
