@@ -152,8 +152,7 @@ void findings_tell_unchecked(const struct invocation *invocation)
     }
 }
 
-/* Prints the findings of the last lint on stderr. `is_shown`: there were any.
- */
+/* Prints the last lint's findings on stderr. `is_shown`: there were any. */
 static enum exit_code show(const struct invocation *invocation,
                            enum lilyq_lint_format format,
                            enum lilyq_severity severity, bool *is_shown)

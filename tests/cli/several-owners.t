@@ -100,5 +100,8 @@ like "$status $err" "^2 .*'vhost' differs" 'and no virtual host is guessed'
 entries shop 'policies = no' >unprotected.ini
 run "$lilyq" plan ini/a.ini unprotected.ini
 like "$status $err" '^3 .*LQ002 .queue:shop.created' "another owner's policies do not hide the lack of them"
+entries shop 'policies = yes' >protected.ini
+run "$lilyq" plan ini/a.ini protected.ini
+is "$status$err" 0 'and asking for the default is no difference'
 
 done_testing

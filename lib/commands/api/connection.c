@@ -100,9 +100,13 @@ find_other_value(struct lilyq *run, const struct lq_key *key)
         const struct lq_broker_settings *const first =
             at->environment ? run->environment : &run->config.broker;
 
-        if (first && first->environment == at->environment &&
-            !lq_str_equal_or_null(written(at, key, &run->arena),
-                                  written(first, key, &run->arena))) {
+        if (!first || first->environment != at->environment) {
+            continue;
+        }
+        if (key == &lq_keys[LQ_BROKER_KEY_policies]
+                ? lq_allows_policies(at) != lq_allows_policies(first)
+                : !lq_str_equal_or_null(written(at, key, &run->arena),
+                                        written(first, key, &run->arena))) {
             return at;
         }
     }
@@ -166,6 +170,12 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
     if (other && row == &lq_keys[LQ_BROKER_KEY_policy_name]) {
         out->withheld = place_of(run, other, row);
         return LQ_OK;
+    }
+    /* one owner's policies must not hide that another owner has none */
+    if (other && row == &lq_keys[LQ_BROKER_KEY_policies]) {
+        *out = (struct lilyq_setting){.kind = LILYQ_SETTING_TEXT,
+                                      .text = "no",
+                                      .place = place_of(run, other, row)};
     }
     if (other) {
         return report_other_value(run, other, row);
