@@ -136,8 +136,9 @@ def says_how_to_grow_a_queue_that_lacks_a_member(test):
 
 
 def deletes_no_queue_while_a_node_is_down(test):
+    deployed = entry(queue_type="quorum", retry_attempts=1)
     with fixture() as classic, fixture() as mirrored, node_returns():
-        test.run(entry(queue_type="quorum", retry_attempts=1), "apply")
+        test.run(deployed, "apply")
         classic.run(entry(), "apply")
         if HAS_MIRRORS:
             apply_mirrored(mirrored, "^jobs")
@@ -147,8 +148,8 @@ def deletes_no_queue_while_a_node_is_down(test):
         assert OFFLINE in test.run(QUORUM, "prune", "--expect", "1", status=4).stderr
         assert NODE in test.run(QUORUM, "rehearse", status=1).stderr
         assert test.vhost.topology() == declared
-        assert OFFLINE in test.run(entry(queue_type="quorum", retry_attempts=1), "diff").stderr
-        assert NODE in test.run(entry("mail", queue_type="quorum"), "apply").stderr
+        assert OFFLINE in test.run(deployed, "diff").stderr
+        assert NODE in test.run(deployed + entry("mail", queue_type="quorum"), "apply").stderr
         assert NODE in classic.run(QUORUM, "migrate", status=4).stderr
         assert NODE in classic.run(entry(limit=2000), "migrate", status=4).stderr
         if HAS_MIRRORS:
