@@ -96,7 +96,8 @@ fails quorum 'but quorum queues do' \
     "retry after 1000 ms: full queue 'orders.retry.v2.1000ms' takes new messages" \
     "dead letters: full queue 'orders.dlq.v2' takes new messages" \
     "cause: queue 'orders.retry.v2.1000ms': overflow is 'drop-head' by policy 'drop', plan says 'reject-publish'"
-rehearse quorum.ini --policies --priority 1 --dlq-retention 7d
+has "$err" 'apply will refuse policy' "as lilyq's policies cannot be set beside that one"
+rehearse quorum.ini --priority 1 --dlq-retention 7d
 exits 0 'unless the policies of the plan come first'
 api DELETE "policies/$vhost/drop"
 
