@@ -13,10 +13,10 @@
 # shellcheck source=tests/faults/leaderless.sh
 . "$root/tests/faults/leaderless.sh"
 
-export LILYQ_MANAGEMENT_URL=http://127.0.0.1:$BROKER_API_PORT
+management=(--management-url "http://127.0.0.1:$BROKER_API_PORT")
 
 migrate() {
-    run "$lilyq" migrate --url "$url" "$@"
+    run "$lilyq" migrate --url "$url" "${management[@]}" "$@"
     printf '%s\n' "$out" "$err" >>"$seen"
 }
 
@@ -30,7 +30,7 @@ new_vhost
 queue orders 'queue_type = quorum' 'retry_attempts = 2' >old.ini
 sed 's/^\(retention.*\) = /&9/' old.ini >new.ini
 queue mail 'queue_type = quorum' 'retry_attempts = 0' | tee -a old.ini >>new.ini
-apply -q old.ini
+apply -q "${management[@]}" old.ini
 letters 0 5 | "$build/tests/broker/letters" "$url" put orders orders >put.out 2>&1 ||
     bail_out "cannot publish: $(<put.out)"
 migrate -n -o json new.ini
@@ -78,7 +78,7 @@ half_delete() {
     local name steps save='dets:delete(T, Q)'
     [[ $1 == all ]] || save='dets:insert(T, {Q, <<"GONE">>})'
     new_vhost
-    apply -q old.ini
+    apply -q "${management[@]}" old.ini
     letters 0 5 | "$build/tests/broker/letters" "$url" put orders orders >put.out 2>&1 ||
         bail_out "cannot publish: $(<put.out)"
     letters 5 2 | put orders
@@ -133,7 +133,7 @@ done
 new_vhost
 queue mail 'queue_type = quorum' 'retry_attempts = 0' >old.ini
 sed 's/^\(retention.dead_letter.*\) = /&9/' old.ini >new.ini
-apply -q old.ini
+apply -q "${management[@]}" old.ini
 deletion=$(printf '\0\x32\0\x28\0\0\x0bmail.dlq.v2' | od -An -tx1 | tr -d ' \n')
 mkfifo asked answered
 {
