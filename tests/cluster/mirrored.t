@@ -89,9 +89,10 @@ while IFS= read -r -d '' command; do
     PATH=$PWD/bin:$PATH run bash -c "$command" </dev/null
     statuses+=("$status")
     diag "\$ $command"$'\n'"$err"
+    [[ $command != *' lint '* ]] || has "$err" ' 0 errors' 'lint only warns'
     [[ $command != *--to-quorum* ]] || has "$err" ha-mode 'export names the mirroring'
 done < <(commands)
-is "${statuses[*]}" '0 0 0 0 3 0' 'only the dry run finds something'
+is "${statuses[*]}" '0 0 0 3 3 0' 'only lint and the dry run find something'
 ok 'the publisher is still connected' kill -0 "$publisher"
 [[ -e paused ]] || has "$err" 'closing connection' 'the consumer was running'
 rm -f paused
