@@ -25,6 +25,7 @@
 #include "core/state/reverts.h"
 #include "core/state/shovel.h"
 #include "messages/transfer/depth.h"
+#include "plan/entries/deployment.h"
 
 /* The comparison of one virtual host. */
 struct vhost_diff {
@@ -116,6 +117,43 @@ static void drop_undefined(struct lq_diff *diff, struct lq_arena *arena)
     lq_diff_remove(diff, LQ_VERDICT_UNSAID, NULL, arena);
 }
 
+/*
+ * Classic entries need no policies, so a run may compare none. It must still
+ * find a retention that has left the files, and goes on deleting dead letters.
+ */
+static enum lq_status find_former_retention(struct vhost_diff *job)
+{
+    const struct lq_topology *const entries = lq_v2_part(job->vhost->plan);
+    const struct lq_config *const config = job->request->wanted->config;
+    struct lq_arena *const arena = job->diags->arena;
+    struct lq_policies policies;
+
+    if (job->live.policies.count == 0 || job->whole->skips_policies ||
+        lq_config_section(config, LQ_BROKER_KEY_dlq_retention)->dlq_retention ||
+        lq_policies_init(&policies, &job->live, arena) != LQ_OK) {
+        return LQ_OK;
+    }
+    for (size_t i = 0; i < entries->logical_count; ++i) {
+        const struct lq_logical *const logical = &entries->logicals[i];
+        const struct lq_live_policy *const policy =
+            lq_policies_find(&policies, LQ_TARGET_CLASSIC,
+                             logical->dead_letter_queue)
+                .policy.policy;
+
+        if (policy && logical->entry->deployment.has_policies &&
+            lq_owner(logical) != LQ_EXTERNAL &&
+            lq_policy_slot_of(policy->name).kind == LQ_POLICY_DLQ_CLASSIC) {
+            lq_diff_add(&job->drift.diff,
+                        &(struct lq_finding){.code = LQ_OWN_POLICY_ORPHANED,
+                                             .resource = LQ_POLICY,
+                                             .name = policy->name},
+                        arena);
+            return lq_diff_order(job->whole, arena, &job->drift.diff);
+        }
+    }
+    return LQ_OK;
+}
+
 /* Compares with `live`, from whichever source. */
 static enum lq_status compare_live(struct vhost_diff *job)
 {
@@ -139,6 +177,9 @@ static enum lq_status compare_live(struct vhost_diff *job)
     if (status == LQ_OK) {
         status = (job->is_declared ? lq_diff_complete : lq_diff_all)(
             job->whole, live, own, arena, &job->drift.diff);
+    }
+    if (status == LQ_OK && !policies && !job->request->live) {
+        status = find_former_retention(job);
     }
     if (status == LQ_OK && job->owns_vhost && !job->whole->entries) {
         lq_diff_undefined(job->whole, live, false, arena, &job->drift.diff);
