@@ -2,12 +2,11 @@
 
 #include "definitions.h"
 #include "input.h"
+#include "output.h"
 
-#include "core/base/buffer.h"
 #include "core/base/diag.h"
 #include "core/base/text.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static const char *const severities[] = {"warning", "error", "note", "never",
@@ -159,15 +158,12 @@ static enum exit_code show(const struct invocation *invocation,
 {
     const struct lilyq_lint_style style = {
         severity, invocation->reporter.colour, invocation->reporter.columns};
-    struct lq_buffer text = {.arena = invocation->arena};
-    const struct lilyq_sink sink = {lq_buffer_write, &text};
+    const struct lilyq_sink sink = {output_write_error, is_shown};
 
-    if (lilyq_render_lint(invocation->run, format, &style, &sink) != LILYQ_OK) {
-        return command_out_of_memory(invocation);
-    }
-    (void)fputs(lq_buffer_text(&text), stderr);
-    *is_shown = text.length > 0;
-    return EXIT_DONE;
+    return lilyq_render_lint(invocation->run, format, &style, &sink) ==
+                   LILYQ_NOMEM
+               ? command_out_of_memory(invocation)
+               : EXIT_DONE;
 }
 
 enum exit_code findings_show(struct invocation *invocation,

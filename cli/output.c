@@ -119,9 +119,11 @@ enum exit_code output_rendered(struct invocation *invocation,
                : EXIT_FAILED;
 }
 
-static int write_error(void *data, const char *bytes, size_t length)
+int output_write_error(void *data, const char *bytes, size_t length)
 {
-    (void)data;
+    if (data && length > 0) {
+        *(bool *)data = true;
+    }
     return fwrite(bytes, 1, length, stderr) == length ? 0 : -1;
 }
 
@@ -131,7 +133,7 @@ bool output_findings(const struct invocation *invocation)
     const struct lilyq_diff_style style = {.whole = reporter->verbose,
                                            .colour = reporter->colour,
                                            .columns = reporter->columns};
-    const struct lilyq_sink sink = {write_error, NULL};
+    const struct lilyq_sink sink = {output_write_error, NULL};
 
     return reporter->quiet ||
            lilyq_render_diff(invocation->run, LILYQ_DIFF_TEXT, &style, &sink) !=

@@ -47,4 +47,7 @@ enum exit_code output_rendered(struct invocation *invocation,
  */
 bool output_findings(const struct invocation *invocation);
 
+/* A sink for stderr. `data` is NULL, or a bool that it sets when it writes. */
+int output_write_error(void *data, const char *bytes, size_t length);
+
 #endif

@@ -187,10 +187,36 @@ static void print_named(struct lint_printer *printer)
     }
 }
 
-enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
-                                   const struct lilyq_lint_style *style,
-                                   struct lq_arena *arena,
-                                   const struct lilyq_sink *sink)
+/* Whether a finding says that a broker may refuse the plan. */
+static bool is_refusal(const struct lq_lint_report *report,
+                       enum lq_lint_code code)
+{
+    return code == LQ_LINT_REFUSED_BY_NEWEST ||
+           code == LQ_LINT_REFUSED_BY_SOME ||
+           (code == LQ_LINT_TRANSIENT_DEPRECATED &&
+            lq_broker_may(report->version, LQ_DOES_DENIES_DEPRECATED));
+}
+
+/* Whether one of the forms of text has a finding. */
+static bool is_included(const struct lint_printer *printer,
+                        enum lilyq_lint_format format,
+                        const struct lq_lint_finding *finding)
+{
+    if (format == LILYQ_LINT_BRIEF &&
+        (finding->code == LQ_LINT_NAME_AS_WRITTEN ||
+         finding->code == LQ_LINT_FILE_WARNING)) {
+        return false;
+    }
+    return format == LILYQ_LINT_TEXT ||
+           finding->severity >= printer->style->fails_from ||
+           is_refusal(printer->report, finding->code);
+}
+
+static enum lq_status render(const struct lq_lint_report *report,
+                             const struct lilyq_lint_style *style,
+                             enum lilyq_lint_format format,
+                             struct lq_arena *arena,
+                             const struct lilyq_sink *sink)
 {
     struct lint_printer printer = {
         .arena = arena, .report = report, .style = style};
@@ -200,6 +226,10 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
     }
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const finding = lq_lint_at(report, i);
+
+        if (!is_included(&printer, format, finding)) {
+            continue;
+        }
         struct finding_group *const group = group_of(&printer, finding);
 
         printer.counts[finding->code] += !finding->reason;
@@ -210,6 +240,10 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
     lq_writer_init(&printer.writer, sink);
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const finding = lq_lint_at(report, i);
+
+        if (!is_included(&printer, format, finding)) {
+            continue;
+        }
         const struct finding_group *const group = group_of(&printer, finding);
         const struct lq_arena_mark mark = lq_arena_mark(arena);
 
@@ -229,14 +263,12 @@ enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
     return lq_writer_end(&printer.writer);
 }
 
-/* Whether a finding says that a broker may refuse the plan. */
-static bool is_refusal(const struct lq_lint_report *report,
-                       enum lq_lint_code code)
+enum lq_status lq_lint_text_render(const struct lq_lint_report *report,
+                                   const struct lilyq_lint_style *style,
+                                   struct lq_arena *arena,
+                                   const struct lilyq_sink *sink)
 {
-    return code == LQ_LINT_REFUSED_BY_NEWEST ||
-           code == LQ_LINT_REFUSED_BY_SOME ||
-           (code == LQ_LINT_TRANSIENT_DEPRECATED &&
-            lq_broker_may(report->version, LQ_DOES_DENIES_DEPRECATED));
+    return render(report, style, LILYQ_LINT_TEXT, arena, sink);
 }
 
 enum lq_status lq_lint_brief_render(const struct lq_lint_report *report,
@@ -244,20 +276,9 @@ enum lq_status lq_lint_brief_render(const struct lq_lint_report *report,
                                     bool with_warned, struct lq_arena *arena,
                                     const struct lilyq_sink *sink)
 {
-    struct lq_lint_report brief = *report;
-
-    lq_array_init(&brief.findings, sizeof(struct lq_lint_finding));
-    for (size_t i = 0; i < report->findings.count; ++i) {
-        const struct lq_lint_finding *const at = lq_lint_at(report, i);
-
-        if ((at->severity >= style->fails_from ||
-             is_refusal(report, at->code)) &&
-            (with_warned || (at->code != LQ_LINT_NAME_AS_WRITTEN &&
-                             at->code != LQ_LINT_FILE_WARNING))) {
-            lq_array_add(&brief.findings, at, arena);
-        }
-    }
-    return lq_lint_text_render(&brief, style, arena, sink);
+    return render(report, style,
+                  with_warned ? LILYQ_LINT_FAILING : LILYQ_LINT_BRIEF, arena,
+                  sink);
 }
 
 /* The report as cases: one for each entry, and one for what belongs to none. */
