@@ -259,6 +259,19 @@ def the_last_quorum_entry_takes_its_policies_along(test):
     assert test.take() == [0, 1, 2]
 
 
+def a_retention_that_leaves_classic_entries_is_drift(test):
+    team = Team(test, text=entry("jobs") + "[broker]\ndlq_retention = 1d\n")
+    team.run("apply")
+    team.run("diff")
+    team.edit("dlq_retention = 1d\n", "")
+    assert "drift remains: policy 'lilyq-dlq-classic'" in team.run("apply").stderr
+    team.run("sync", "--yes", status=DRIFT)
+    advice = re.search(r"sync deletes it with '([^']+)'", team.run("diff", status=DRIFT).stdout)
+    team.run("sync", "--yes", *advice[1].split())
+    team.run("diff")
+    assert not policies(test)
+
+
 def a_differing_policy_of_definitions_changes_only_on_request(test):
     team = Team(test, text=quorum())
     files = "lilyq.ini", "more.json"
@@ -325,6 +338,7 @@ CASES = [
     (imported_definitions_are_in_sync_and_keep_dead_letters,),
     (an_entry_leaves_a_file_without_an_owner,),
     (the_last_quorum_entry_takes_its_policies_along,),
+    (a_retention_that_leaves_classic_entries_is_drift,),
     (a_differing_policy_of_definitions_changes_only_on_request,),
     *((diff_over_amqp_names_its_gap, *options) for options in ([], ["-q"], ["--passive-only"])),
     *((saved_steps_keep_the_choice_of_their_dry_run, command, *options)
