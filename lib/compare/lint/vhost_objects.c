@@ -246,6 +246,14 @@ static void check_binding(struct object_lint *check,
         lq_live_exchange(check->lint->graph->live, binding->source);
     const char *const type =
         source ? source->type : lq_predeclared_type(binding->source);
+    const bool is_of_headers = lq_str_equal_or_null(type, "headers");
+    const struct lq_array violations =
+        lq_binding_violations(check->broker, binding, type, check->arena);
+
+    /* the labels of all bindings would take much memory */
+    if (violations.count == 0 && !is_of_headers) {
+        return;
+    }
     const struct lint_subject subject = {
         lq_binding_subject(binding, check->arena),
         binding->place,
@@ -254,11 +262,8 @@ static void check_binding(struct object_lint *check,
         NULL,
         false};
 
-    report_violations(
-        check, &subject,
-        lq_binding_violations(check->broker, binding, type, check->arena),
-        NULL);
-    if (lq_str_equal_or_null(type, "headers")) {
+    report_violations(check, &subject, violations, NULL);
+    if (is_of_headers) {
         check_headers(check, &subject, binding);
     }
 }
