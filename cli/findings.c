@@ -151,16 +151,16 @@ void findings_tell_unchecked(const struct invocation *invocation)
     }
 }
 
-/* Prints the last lint's findings on stderr. `is_shown`: there were any. */
+/* Prints the last lint's findings through a sink for stderr. */
 static enum exit_code show(const struct invocation *invocation,
                            enum lilyq_lint_format format,
-                           enum lilyq_severity severity, bool *is_shown)
+                           enum lilyq_severity severity,
+                           const struct lilyq_sink *sink)
 {
     const struct lilyq_lint_style style = {
         severity, invocation->reporter.colour, invocation->reporter.columns};
-    const struct lilyq_sink sink = {output_write_error, is_shown};
 
-    return lilyq_render_lint(invocation->run, format, &style, &sink) ==
+    return lilyq_render_lint(invocation->run, format, &style, sink) ==
                    LILYQ_NOMEM
                ? command_out_of_memory(invocation)
                : EXIT_DONE;
@@ -179,7 +179,8 @@ enum exit_code findings_show(struct invocation *invocation,
         (invocation->reporter.quiet && !findings_fail(invocation, out))) {
         return code;
     }
-    code = show(invocation, LILYQ_LINT_FAILING, severity, &is_shown);
+    code = show(invocation, LILYQ_LINT_FAILING, severity,
+                &(struct lilyq_sink){output_write_error, &is_shown});
     if (is_shown && !reach(out, severity)) {
         report_warning(invocation,
                        "some brokers refuse this plan; if yours do not, use "
@@ -193,7 +194,6 @@ enum exit_code findings_show_errors(struct invocation *invocation,
 {
     const struct lilyq_lint_options options = {.policies = policies};
     struct lilyq_findings found = {0};
-    bool is_shown = false;
 
     if (invocation->reporter.quiet) {
         return EXIT_DONE;
@@ -204,8 +204,8 @@ enum exit_code findings_show_errors(struct invocation *invocation,
             invocation, lilyq_lint(invocation->run, &options, NULL, &found));
     }
     if (code == EXIT_DONE) {
-        code =
-            show(invocation, LILYQ_LINT_BRIEF, LILYQ_SEVERITY_ERROR, &is_shown);
+        code = show(invocation, LILYQ_LINT_BRIEF, LILYQ_SEVERITY_ERROR,
+                    &(struct lilyq_sink){output_write_error, NULL});
     }
     if (code == EXIT_DONE && found.errors > 0) {
         report_warning(invocation,

@@ -102,10 +102,11 @@ static struct info_value no_consumer_count(const struct lilyq *run)
     return number(run->dlq.job.targets, run->dlq.job.no_consumer);
 }
 
+static const struct lq_stock_list no_list;
+
 static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
 {
     const struct lq_topology *const plan = lq_session_plan(run);
-    static const struct lq_stock_list no_list;
     const struct lq_dlq_results *const dlq = &run->dlq;
     const struct lq_stock_list *const list = dlq->list ? dlq->list : &no_list;
     const struct lq_targets *const targets = dlq->job.targets;
