@@ -265,7 +265,7 @@ enum exit_code policy_options_settle(struct invocation *invocation,
     }
     invocation->has_policies = *out != NULL;
     return code == EXIT_DONE
-               ? option_set(invocation, LILYQ_OPTION_KEEP_DEFINED_POLICIES,
+               ? option_set(invocation, LILYQ_OPTION_DEFAULT_POLICIES,
                             !is_asked)
                : code;
 }

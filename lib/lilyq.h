@@ -264,9 +264,11 @@ enum lilyq_option {
     /* 0 or 1, for lilyq_plan(): definitions files give the entries only their
      * owner and virtual host. Such a plan is not for deploying or comparing */
     LILYQ_OPTION_ENTRIES_ONLY,
-    /* 0 or 1, for lilyq_apply() and lilyq_set_migrate_policies(): a policy of a
-     * definitions file that differs is a conflict, despite policy options */
-    LILYQ_OPTION_KEEP_DEFINED_POLICIES,
+    /* 0 or 1: the caller passes policy options if the entries need policies,
+     * and not on request. A policy of a definitions file that differs is then a
+     * conflict all the same. Without policy options, lilyq_diff() still finds a
+     * former retention. Set it before lilyq_set_migrate_policies() */
+    LILYQ_OPTION_DEFAULT_POLICIES,
 };
 
 /*

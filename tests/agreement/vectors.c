@@ -85,7 +85,7 @@ static bool plan(struct lilyq *run, char **words, int count)
     }
     return lilyq_set_option_text(run, LILYQ_OPTION_OWNER,
                                  setting(run, "owner")) == LILYQ_OK &&
-           lilyq_set_option_number(run, LILYQ_OPTION_KEEP_DEFINED_POLICIES,
+           lilyq_set_option_number(run, LILYQ_OPTION_DEFAULT_POLICIES,
                                    !is_on(run, "policies")) == LILYQ_OK &&
            lilyq_plan(run) == LILYQ_OK &&
            lilyq_set_option_number(run, LILYQ_OPTION_OWNS_VHOST,

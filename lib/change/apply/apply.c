@@ -143,7 +143,7 @@ static enum lq_status check_request(struct lq_apply_run *run, bool with_api)
 
     if (status == LQ_OK && own) {
         status = lq_policy_wants_read_v2(own, diags, &run->own_policies);
-        run->own_policies.keeps_defined = request->keeps_defined_policies;
+        run->own_policies.keeps_defined = request->wanted->default_policies;
         run->own_policies.keeps_listed = !request->survey;
     }
     if (status != LQ_OK || with_api) {

@@ -15,7 +15,6 @@ struct lq_apply_request {
     const struct lilyq_hooks *hooks; /* may be NULL */
     const char *expect_dropped;      /* see lq_drop_consent_read() */
     struct lq_records_job records;   /* only its options */
-    bool keeps_defined_policies;     /* LILYQ_OPTION_KEEP_DEFINED_POLICIES */
     bool forces_owner;               /* LILYQ_OPTION_FORCE_OWNER */
     bool reads_messages;             /* LILYQ_OPTION_READ_MESSAGES */
     bool creates_vhosts;             /* LILYQ_OPTION_CREATE_VHOST */

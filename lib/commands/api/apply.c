@@ -46,8 +46,6 @@ struct lq_apply_request lq_session_apply_request(
         .options = options,
         .hooks = hooks,
         .expect_dropped = lq_option_text(run, LILYQ_OPTION_EXPECT_DROPPED),
-        .keeps_defined_policies =
-            lq_option_number(run, LILYQ_OPTION_KEEP_DEFINED_POLICIES),
         .forces_owner = lq_option_number(run, LILYQ_OPTION_FORCE_OWNER),
         .reads_messages = lq_option_number(run, LILYQ_OPTION_READ_MESSAGES),
         .creates_vhosts = lq_option_number(run, LILYQ_OPTION_CREATE_VHOST),
@@ -108,7 +106,7 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
                                                     .arena = &run->arena,
                                                     .commands = &run->commands},
                                 request.options->policies &&
-                                    !request.keeps_defined_policies);
+                                    !run->wanted.default_policies);
             }
         }
     }

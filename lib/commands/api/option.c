@@ -89,7 +89,7 @@ static const struct option_spec options[] = {
     TEXT(LILYQ_OPTION_COMMAND_INPUT, NULL),
     NUMBER(LILYQ_OPTION_LINT_ERRORS, 1),
     NUMBER(LILYQ_OPTION_ENTRIES_ONLY, 1),
-    NUMBER(LILYQ_OPTION_KEEP_DEFINED_POLICIES, 1),
+    NUMBER(LILYQ_OPTION_DEFAULT_POLICIES, 1),
 };
 
 #define OPTION_COUNT LQ_COUNT_OF(options)
@@ -166,6 +166,8 @@ static enum lilyq_status set(struct lilyq *run, enum lilyq_option option,
     if (run->options && !run->arena.failed) {
         run->options[option] = value;
         run->config.environment = lq_option_text(run, LILYQ_OPTION_ENVIRONMENT);
+        run->wanted.default_policies =
+            lq_option_number(run, LILYQ_OPTION_DEFAULT_POLICIES);
     }
     return lq_session_end(run, status);
 }

@@ -24,8 +24,7 @@ lilyq_set_migrate_policies(struct lilyq *run,
                           "migrate does not set policies for native retries");
     } else if (wants) {
         status = lq_policy_wants_read_v2(options, &run->diags, wants);
-        wants->keeps_defined =
-            lq_option_number(run, LILYQ_OPTION_KEEP_DEFINED_POLICIES);
+        wants->keeps_defined = run->wanted.default_policies;
         wants->name =
             options->name ? lq_strdup(&run->arena, options->name) : NULL;
         run->migrate_policy_options = *options;

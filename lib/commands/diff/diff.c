@@ -25,7 +25,6 @@
 #include "core/state/reverts.h"
 #include "core/state/shovel.h"
 #include "messages/transfer/depth.h"
-#include "plan/entries/deployment.h"
 
 /* The comparison of one virtual host. */
 struct vhost_diff {
@@ -124,12 +123,10 @@ static void drop_undefined(struct lq_diff *diff, struct lq_arena *arena)
 static enum lq_status find_former_retention(struct vhost_diff *job)
 {
     const struct lq_topology *const entries = lq_v2_part(job->vhost->plan);
-    const struct lq_config *const config = job->request->wanted->config;
     struct lq_arena *const arena = job->diags->arena;
     struct lq_policies policies;
 
-    if (job->live.policies.count == 0 || job->whole->skips_policies ||
-        lq_config_section(config, LQ_BROKER_KEY_dlq_retention)->dlq_retention ||
+    if (job->live.policies.count == 0 ||
         lq_policies_init(&policies, &job->live, arena) != LQ_OK) {
         return LQ_OK;
     }
@@ -178,7 +175,8 @@ static enum lq_status compare_live(struct vhost_diff *job)
         status = (job->is_declared ? lq_diff_complete : lq_diff_all)(
             job->whole, live, own, arena, &job->drift.diff);
     }
-    if (status == LQ_OK && !policies && !job->request->live) {
+    if (status == LQ_OK && !policies &&
+        job->request->wanted->default_policies) {
         status = find_former_retention(job);
     }
     if (status == LQ_OK && job->owns_vhost && !job->whole->entries) {

@@ -37,7 +37,7 @@ struct lq_policy_wants {
     const struct lq_queue *retained;
     size_t retained_count;
     struct lq_array retained_classic; /* the same: struct lq_queue, of DLQs */
-    bool keeps_defined;               /* LILYQ_OPTION_KEEP_DEFINED_POLICIES */
+    bool keeps_defined;               /* LILYQ_OPTION_DEFAULT_POLICIES */
     bool keeps_listed;                /* see lq_own_policies_for() */
     const struct lq_topology *files;  /* for that: entries and definitions */
     const struct lq_topology *chosen; /* for that: the run's part; or NULL */
