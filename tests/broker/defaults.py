@@ -326,6 +326,44 @@ def saved_steps_keep_the_choice_of_their_dry_run(test, command, *options):
     assert test.take() == [0, 1, 2]
 
 
+def an_entry_migrates_to_the_greatest_bounds(test):
+    team = Team(test, text=entry("jobs", retry_attempts=1))
+    team.run("apply")
+    test.fill(range(3))
+    team.edit(r"(retention\.\w+ = ).*", rf"\g<1>{2**63 - 1}")
+    result = team.run("sync", "--yes")
+    assert "takes only" not in result.stdout + result.stderr, result
+    team.run("diff")
+    assert test.take() == [0, 1, 2]
+
+
+def only_a_classic_entry_leaves_the_policies_of_others(test):
+    team = Team(test, text="[broker]\nowner = shop\n" + quorum() + entry("plain"))
+    team.run("apply", "--no-policies")
+    team.run("apply", "--only", "plain")
+    team.run("diff", "--only", "plain")
+    assert not policies(test)
+    team.run("diff", status=DRIFT)
+
+
+def saved_steps_of_classic_entries_take_a_policy_name(test):
+    team = Team(test, text=entry("jobs"))
+    team.run("apply")
+    team.file.write_text(entry("jobs", limit=2000))
+    steps = team.run("migrate", "-n", "-o", "json", "--policy-name", "shop", status=DRIFT).stdout
+    (team.directory / "steps.json").write_text(steps)
+    team.run("migrate", "--steps", "steps.json")
+    assert test.vhost.topology().queues["jobs"]["x-max-length"] == 2000
+
+
+def a_list_of_urls_keeps_the_vhost_of_any(test):
+    team = Team(test, text=f"[broker]\nvhost = {test.vhost.name}\n" + entry("jobs"))
+    url = f"amqp://{team.user}@{broker.HOST}:{broker.setting('PORT')}"
+    result = team.run("apply", "--url", url, "--url", f"{url}/other", status=INVALID)
+    assert "same virtual host" in result.stderr, result
+    assert not test.vhost.topology().queues
+
+
 CASES = [
     (two_teams_start_with_init,),
     *[(a_bare_lily_toml_gets_the_policies,)] * (os.environ.get("TOML") != "no"),
@@ -339,6 +377,10 @@ CASES = [
     (an_entry_leaves_a_file_without_an_owner,),
     (the_last_quorum_entry_takes_its_policies_along,),
     (a_retention_that_leaves_classic_entries_is_drift,),
+    (an_entry_migrates_to_the_greatest_bounds,),
+    (only_a_classic_entry_leaves_the_policies_of_others,),
+    (saved_steps_of_classic_entries_take_a_policy_name,),
+    (a_list_of_urls_keeps_the_vhost_of_any,),
     (a_differing_policy_of_definitions_changes_only_on_request,),
     *((diff_over_amqp_names_its_gap, *options) for options in ([], ["-q"], ["--passive-only"])),
     *((saved_steps_keep_the_choice_of_their_dry_run, command, *options)
