@@ -38,10 +38,18 @@ for options in "${managed[*]}" ''; do
 done
 deploy .
 pika 'channel.basic_publish("shop", "", "kept")'
+for options in "${managed[*]}" '' --no-preflight; do
+    read -ra words <<<"$options"
+    apply d.json "${words[@]}"
+    like "$status $(held) $err" "^4 carts 1 .*queue 'carts' would keep its messages" 'with it, apply is refused'
+done
+write "$renamed | del(.queues[0].renamed_from)"
+apply d.json
+write "$renamed"
 for options in "${managed[*]}" ''; do
     read -ra words <<<"$options"
     apply d.json "${words[@]}"
-    like "$status $err" "^0 .*warning: queue 'carts' keeps its messages" 'with it, apply warns'
+    like "$status $err" "^0 .*warning: queue 'carts' keeps its messages" 'with both queues, apply warns'
 done
 follow d.json
 is "$status $failures$(held)" '0 baskets 1' 'and the advice of diff ends the rename'

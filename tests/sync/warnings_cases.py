@@ -225,11 +225,13 @@ def subscribers(kind, **keys):
 
 
 def migrate_warns_of_a_likely_rename(test, kind, owner):
+    """An owner's list shows whose the old queue is, so that the warning becomes a refusal."""
     def warns(document, *arguments, status=3):
         result = lilyq(test, document, *arguments, owner=owner, status=status)
         said = words(result.stdout + result.stderr)
         count = said.count("queue 'tasks' has the bindings of queue 'jobs'")
-        assert not count or "migrate" not in arguments or "both queues get each" in said, said
+        assert not count or "migrate" not in arguments or re.search(
+            "both queues (would )?get each", said), said
         return count
 
     deploy(test, subscribers(kind, jobs="jobs", mail="mail"), owner=owner)
@@ -237,12 +239,12 @@ def migrate_warns_of_a_likely_rename(test, kind, owner):
     renamed = subscribers(kind, tasks="jobs", mail="mail", post="post")
     for command in "migrate", "sync":
         for options in (), ("-o", "markdown"), ("--only", "tasks"):
-            assert warns(renamed, command, "-n", *options), (command, options)
+            assert warns(renamed, command, "-n", *options, status=4 if owner else 3), options
         assert not warns(renamed, command, "-n", *RENAME), command
         assert not warns(renamed, command, "-n", "--only", "post"), command
     assert not warns(subscribers(kind, tasks="tasks", mail="mail"), "migrate", "-n")
     assert not warns(subscribers(kind, tasks="jobs", jobs="jobs", mail="mail"), "migrate", "-n")
-    assert warns(renamed, "migrate", "--yes", status=0) == 1
+    assert warns(renamed, "migrate", "--yes", status=4 if owner else 0) == 1
     deploy(test, renamed, *RENAME, owner=owner)
     assert take(test, "tasks") == [0, 1, 2] and "jobs" not in queues(test)
 

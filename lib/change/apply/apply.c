@@ -334,6 +334,15 @@ static enum lq_status compare_vhost(const struct lq_apply_run *run,
         lq_worse(lq_job_check(&job->topology),
                  job->policies.conflict ? LQ_REFUSED : LQ_OK);
 
+    /* a sync checks this with its whole plan */
+    if (client->management && !run->request->survey &&
+        (lq_job_has(&job->topology, LQ_NOT_DONE) ||
+         lq_job_has(&job->topology, LQ_PENDING)) &&
+        run->request->refuses_successors(run->request, job->vhost, &job->live,
+                                         run->diags)) {
+        job->topology.conflict = job->topology.report->needs_sync = true;
+        status = lq_worse(status, LQ_REFUSED);
+    }
     if (heeds_locks(run, job, status)) {
         status = lq_worse(
             status, lq_job_check_locks(&job->topology, client,

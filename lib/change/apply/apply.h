@@ -19,6 +19,11 @@ struct lq_apply_request {
     bool reads_messages;             /* LILYQ_OPTION_READ_MESSAGES */
     bool creates_vhosts;             /* LILYQ_OPTION_CREATE_VHOST */
     lq_definitions_fn *render_definitions;
+    /* The check of diff/successors.h, whose layer is above. True: refused. */
+    bool (*refuses_successors)(const struct lq_apply_request *request,
+                               const struct lq_vhost *vhost,
+                               const struct lq_live *live,
+                               struct lq_diags *diags);
     /* The rest is for sync; apply alone leaves it zeroed. */
     struct lq_survey *survey; /* open, with the options of `records` */
     /*

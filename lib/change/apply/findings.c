@@ -318,8 +318,8 @@ static void warn_default_type(const struct lq_job *job)
                lq_finding_advice(finding));
 }
 
-/* Whether the broker has a queue, or does not deny that. */
-static bool may_have_queue(const struct lq_job *job, const char *name)
+/* Whether the broker has a queue. */
+static enum lq_live_flag has_queue(const struct lq_job *job, const char *name)
 {
     const struct lq_queue queue = {.name = name};
     const struct lq_request request = {LQ_CHECK_QUEUE, {.queue = &queue}};
@@ -330,25 +330,49 @@ static bool may_have_queue(const struct lq_job *job, const char *name)
     struct lq_answer answer = {.kind = LQ_UNSENT};
 
     if (job->options->live) {
-        return lq_live_queue(job->options->live, name);
+        return lq_live_queue(job->options->live, name) ? LQ_LIVE_YES
+                                                       : LQ_LIVE_NO;
     }
     if (lq_stages_reserve(&stages, 1) == LQ_OK) {
         lq_stages_add(&stages, request, &answer);
         lq_arena_note(stages.diags->arena, lq_stages_run(&stages, false));
     }
-    return lq_reason_of(&request, &answer) != LQ_REASON_MISSING;
+    if (answer.kind == LQ_DONE) {
+        return LQ_LIVE_YES;
+    }
+    return lq_reason_of(&request, &answer) == LQ_REASON_MISSING
+               ? LQ_LIVE_NO
+               : LQ_LIVE_UNKNOWN;
 }
 
-/* Apply declares a renamed queue beside the old one. */
-static void warn_former_names(const struct lq_job *job)
+/*
+ * Refuses to declare a renamed queue beside the old one. If both exist, the run
+ * makes nothing worse.
+ */
+static void check_former_names(struct lq_job *job)
 {
+    struct lq_diags *const diags = job->stages.diags;
+
     for (size_t i = 0; !job->options->is_migrated && i < job->plan->queue_count;
          ++i) {
         const struct lq_queue *const queue = &job->plan->queues[i];
+        const enum lq_live_flag has_old =
+            queue->renamed_from ? has_queue(job, queue->renamed_from)
+                                : LQ_LIVE_NO;
 
-        if (queue->renamed_from && may_have_queue(job, queue->renamed_from)) {
+        if (has_old == LQ_LIVE_YES && lq_is_managed(queue->ownership) &&
+            has_queue(job, queue->name) == LQ_LIVE_NO) {
+            job->report->queues[i] = (struct lq_outcome){
+                .result = LQ_CONFLICT, .text = "it still has its former name"};
+            job->conflict = job->report->needs_sync = true;
+            lq_error(
+                diags, queue->place,
+                "queue '%s' would keep its messages and bindings, as apply "
+                "does not rename it to '%s': use 'lilyq sync'",
+                queue->renamed_from, queue->name);
+        } else if (has_old != LQ_LIVE_NO) {
             lq_warning(
-                job->stages.diags, queue->place,
+                diags, queue->place,
                 "queue '%s' keeps its messages and bindings, as apply does not "
                 "rename it to '%s': use sync",
                 queue->renamed_from, queue->name);
@@ -364,7 +388,7 @@ enum lq_status lq_job_compare(struct lq_job *job)
     lq_job_report_conflicts(job);
     if (status == LQ_OK) {
         warn_default_type(job);
-        warn_former_names(job);
+        check_former_names(job);
         lq_job_check_limits(job);
     }
     return status == LQ_OK && (job->conflict || job->failed) ? LQ_REFUSED

@@ -20,6 +20,7 @@ struct lq_apply_report {
     struct lq_outcome *queues;
     struct lq_outcome *bindings;
     bool has_warned; /* of a planned object that differs, and stays so */
+    bool needs_sync; /* it is refused for a rename, or for a key that moves */
     /* lq_declare() leaves the rest alone */
     enum lilyq_cause cause;
     const struct lq_own_policies *policies; /* NULL: none were to be set */

@@ -2,7 +2,9 @@
 
 #include "change/apply/apply.h"
 #include "commands/diff/advise.h"
+#include "commands/diff/diff.h"
 #include "commands/diff/remains.h"
+#include "commands/diff/successors.h"
 #include "output/apply.h"
 #include "output/plan.h"
 
@@ -36,6 +38,40 @@ static enum lq_status render_definitions(const struct lq_topology *topology,
     return lq_definitions_render(topology, vhost, false, NULL, sink);
 }
 
+static bool refuses_successors(const struct lq_apply_request *request,
+                               const struct lq_vhost *vhost,
+                               const struct lq_live *live,
+                               struct lq_diags *diags)
+{
+    return lq_refuse_successors(
+        &(struct lq_successor_case){.wanted = request->wanted,
+                                    .vhost = vhost,
+                                    .live = live,
+                                    .owns_vhost = request->records.owns_vhosts},
+        diags);
+}
+
+/* Advises the commands of diff, since only its forecast has a sync's limits. */
+static void advise_sync(struct lilyq *run,
+                        const struct lq_apply_request *request)
+{
+    const struct lilyq_source source = {.connection = request->connection,
+                                        .policies = request->options->policies};
+    struct lq_diff_document drift;
+    struct lq_diags unheard;
+
+    lq_diags_init(&unheard, &run->arena);
+    run->commands.count = 0;
+    lq_arena_note(&run->arena,
+                  lq_find_drift(
+                      &(struct lq_diff_request){
+                          .wanted = request->wanted,
+                          .source = &source,
+                          .hooks = request->hooks,
+                          .owns_vhost = request->records.owns_vhosts},
+                      &unheard, &drift, &run->commands));
+}
+
 struct lq_apply_request lq_session_apply_request(
     const struct lilyq *run, const struct lilyq_connection *connection,
     const struct lilyq_apply_options *options, const struct lilyq_hooks *hooks)
@@ -56,7 +92,8 @@ struct lq_apply_request lq_session_apply_request(
                         lq_option_number(run, LILYQ_OPTION_FORCE_DEFAULT_TYPE),
                     .update_passwords =
                         lq_option_number(run, LILYQ_OPTION_UPDATE_PASSWORDS)},
-        .render_definitions = render_definitions};
+        .render_definitions = render_definitions,
+        .refuses_successors = refuses_successors};
 }
 
 enum lilyq_status lilyq_apply(struct lilyq *run,
@@ -78,6 +115,7 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
     if (run->report.exchanges || run->report.parts) {
         const struct lq_apply_report *const report = &run->report;
         const struct lq_vhost *vhost = &run->wanted.first;
+        bool needs_sync = false;
 
         run->stage = LQ_STAGE_APPLIED;
         /* sums up the report of each vhost, and advises on its conflicts */
@@ -98,6 +136,7 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
             count_up(part->policy_outcomes,
                      part->policies ? part->policies->count : 0,
                      &out->policies);
+            needs_sync |= part->needs_sync && part->live;
             if (part->in_conflict) {
                 lq_advise_apply(&(struct lq_advice){.vhost = vhost,
                                                     .live = part->in_conflict,
@@ -108,6 +147,9 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
                                 request.options->policies &&
                                     !run->wanted.default_policies);
             }
+        }
+        if (needs_sync) {
+            advise_sync(run, &request);
         }
     }
     if (status == LQ_OK) {

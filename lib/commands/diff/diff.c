@@ -8,6 +8,7 @@
 #include "commands/diff/renames.h"
 #include "commands/diff/retired.h"
 #include "commands/diff/settings.h"
+#include "commands/diff/successors.h"
 #include "compare/findings/amqp.h"
 #include "compare/findings/chosen.h"
 #include "compare/findings/defined.h"
@@ -522,6 +523,32 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
                                                         : status;
 }
 
+/* Advises no command if '--only' hides the queue whose bindings it takes. */
+static void check_hidden_queues(const struct vhost_diff *job,
+                                struct lq_array *commands)
+{
+    struct lq_diags refusals;
+
+    lq_diags_init(&refusals, job->diags->arena);
+    lq_refuse_successors(
+        &(struct lq_successor_case){
+            .wanted = job->request->wanted,
+            .vhost = job->vhost,
+            .live = &job->live,
+            .owns_vhost = job->owns_vhost,
+            .renames = &(struct lq_array){0},
+            .prune = &(struct lq_prune_case){.only = job->vhost->plan->only}},
+        &refusals);
+    for (size_t i = 0; i < refusals.items.count; ++i) {
+        const struct lq_diag *const at = lq_diags_at(&refusals, i);
+
+        if (at->severity == LQ_ERROR) {
+            lq_warning(job->diags, NULL, "with this '--only', %s", at->text);
+            commands->count = 0;
+        }
+    }
+}
+
 /* Keeps the findings that the user asks about, and advises on them. */
 static void advise_vhost(struct vhost_diff *job, struct lq_advice *advice)
 {
@@ -531,8 +558,9 @@ static void advise_vhost(struct vhost_diff *job, struct lq_advice *advice)
     advice->owns_vhost = job->owns_vhost;
     advice->forecast = job->forecast;
     lq_advise_diff(advice, &job->drift);
-    if (job->request->survey) {
-        lq_suggest_renames(&job->drift, &job->live, job->diags->arena);
+    if (advice->live && advice->commands && advice->commands->count > 0 &&
+        job->vhost->plan->whole) {
+        check_hidden_queues(job, advice->commands);
     }
 }
 
@@ -773,13 +801,13 @@ enum lq_status lq_find_drift_in(const struct lq_diff_request *request,
     return status;
 }
 
-struct lq_diff lq_find_renames(const struct lq_wanted *wanted,
-                               const struct lq_vhost *vhost,
-                               const struct lq_live *live,
-                               struct lq_arena *arena)
+struct lq_diff_document lq_find_renames(const struct lq_wanted *wanted,
+                                        const struct lq_vhost *vhost,
+                                        const struct lq_live *live,
+                                        bool owns_vhost)
 {
+    struct lq_arena *const arena = live->arena;
     const struct lq_map accepting = lq_accepting_entries(wanted, arena);
-    struct lq_topology chosen = *vhost->plan;
     struct lq_diags unheard;
     struct vhost_diff job = {
         .request =
@@ -788,14 +816,18 @@ struct lq_diff lq_find_renames(const struct lq_wanted *wanted,
         .vhost = vhost,
         .whole = lq_whole(vhost->plan),
         .accepting = &accepting,
+        .owns_vhost = owns_vhost,
         .diags = &unheard,
         .live = *live};
 
     lq_diags_init(&unheard, arena);
     if (compare_live(&job) == LQ_OK && split_neighbours(&job) == LQ_OK) {
+        struct lq_topology chosen = *job.vhost->plan;
+
         chosen.whole = NULL;
         job.drift.plan = &chosen;
         lq_suggest_renames(&job.drift, live, arena);
     }
-    return job.drift.diff;
+    job.drift.plan = job.vhost->plan;
+    return job.drift;
 }

@@ -50,12 +50,12 @@ enum lq_status lq_find_drift_in(const struct lq_diff_request *request,
 /*
  * The findings for a vhost that holds `live`, of which some may suggest a
  * rename: see lq_suggest_renames(). With '--only', the old queue may be any,
- * but the new queue is a chosen one. Does no I/O, and warns of nothing. All is
- * in `arena`.
+ * but the new queue is a chosen one. The `plan` has the renames that the files
+ * revert. Does no I/O, and warns of nothing. All is in the arena of `live`.
  */
-struct lq_diff lq_find_renames(const struct lq_wanted *wanted,
-                               const struct lq_vhost *vhost,
-                               const struct lq_live *live,
-                               struct lq_arena *arena);
+struct lq_diff_document lq_find_renames(const struct lq_wanted *wanted,
+                                        const struct lq_vhost *vhost,
+                                        const struct lq_live *live,
+                                        bool owns_vhost);
 
 #endif

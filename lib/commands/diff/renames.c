@@ -6,6 +6,7 @@
 #include "core/base/pattern.h"
 #include "core/base/shell.h"
 #include "core/base/text.h"
+#include "core/model/removal.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 #include "core/state/system.h"
@@ -71,8 +72,8 @@ static void add_queue(struct groups *groups, const struct lq_live *live,
 }
 
 static void add_leftovers(struct groups *groups, const struct lq_live *live,
-                          const char *owner, const struct lq_diff *diff,
-                          bool may_be_foreign)
+                          const struct lq_topology *plan,
+                          const struct lq_diff *diff, bool may_be_foreign)
 {
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
@@ -85,7 +86,8 @@ static void add_leftovers(struct groups *groups, const struct lq_live *live,
         if (at->resource == LQ_QUEUE && at->role == LQ_ROLE_MAIN &&
             lq_finding_mender(at) == LILYQ_MENDS_PRUNE &&
             !(at->evidence & LQ_IS_OF_OTHER) &&
-            !lq_owner_lists(live, owner, LQ_LINE_RETIRED, at->name)) {
+            !lq_queue_removal(plan, LQ_RETIRE, live->vhost, at->name) &&
+            !lq_owner_lists(live, plan->owner, LQ_LINE_RETIRED, at->name)) {
             add_queue(groups, live, at->name, LEFT_OVER, may_be_foreign);
         }
     }
@@ -93,6 +95,7 @@ static void add_leftovers(struct groups *groups, const struct lq_live *live,
 
 /* How the user asks for the rename `names`, which is OLD=NEW for a shell. */
 static const char *way_to_rename(const struct bound_alike *group,
+                                 const struct lq_topology *plan,
                                  const char *names, struct lq_arena *arena)
 {
     if (group->may_be_foreign) {
@@ -106,13 +109,15 @@ static const char *way_to_rename(const struct bound_alike *group,
     }
     return lq_format(arena,
                      "if that was its name, %ssync with --rename %s, which "
-                     "moves the messages; otherwise leave that out",
+                     "moves the messages; otherwise add '%s' to %s",
                      group->in_lily_file ? "" : "give it 'renamed_from' or ",
-                     names);
+                     names, lq_shown(arena, group->name[LEFT_OVER]),
+                     lq_removal_key(plan, LQ_RETIRE));
 }
 
 /* Advises the rename, if the group is one old queue and one new queue. */
-static void suggest(const struct bound_alike *group, struct lq_finding *finding,
+static void suggest(const struct bound_alike *group,
+                    const struct lq_topology *plan, struct lq_finding *finding,
                     struct lq_arena *arena, struct lq_array *renames)
 {
     const struct lq_rename pair = {group->name[LEFT_OVER], group->name[MISSING],
@@ -130,7 +135,7 @@ static void suggest(const struct bound_alike *group, struct lq_finding *finding,
     finding->advice = lq_format(
         arena, "queue '%s' has the bindings of queue '%s': %s",
         lq_shown(arena, pair.new_name), lq_shown(arena, pair.old_name),
-        way_to_rename(group, names, arena));
+        way_to_rename(group, plan, names, arena));
     if (!group->may_be_foreign) {
         lq_array_add(renames, &pair, arena);
     }
@@ -157,8 +162,8 @@ struct lq_array lq_suggest_renames(struct lq_diff_document *drift,
             lq_map_keep(&groups.by_queue, pair.new_name, &settled);
         }
     }
-    add_leftovers(&groups, live, plan->owner, &drift->diff, false);
-    add_leftovers(&groups, live, plan->owner, &drift->neighbours, true);
+    add_leftovers(&groups, live, plan, &drift->diff, false);
+    add_leftovers(&groups, live, plan, &drift->neighbours, true);
     if (groups.by_queue.count == 0 ||
         lq_live_of(plan, arena, &planned) != LQ_OK) {
         return renames;
@@ -183,7 +188,7 @@ struct lq_array lq_suggest_renames(struct lq_diff_document *drift,
             lq_map_get(&groups.by_queue, findings[i].name);
 
         if (group && findings[i].resource == LQ_QUEUE) {
-            suggest(group, &findings[i], arena, &renames);
+            suggest(group, plan, &findings[i], arena, &renames);
         }
     }
     return renames;

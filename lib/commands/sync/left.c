@@ -5,6 +5,7 @@
 #include "change/prune/unwanted.h"
 #include "change/steps/deployed.h"
 #include "commands/diff/retired.h"
+#include "commands/diff/successors.h"
 #include "compare/findings/chosen.h"
 #include "compare/findings/forgotten.h"
 #include "compare/findings/listed.h"
@@ -85,67 +86,42 @@ static void list_differences(struct lq_steps_run *run,
     }
 }
 
-/*
- * Passes on the renames that `diff` suggests, unless the run renames or
- * retires. `effect` ends each warning. Returns whether it has warned.
- */
-static bool warn_of_suggested(const struct lq_steps_run *run,
-                              const struct lq_diff *diff, const char *effect)
-{
-    const struct lq_steps *const steps = &run->plan.steps;
-    bool has_warned = false;
-
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(diff, i);
-        bool warns = at->suggests_rename && !(run->prune && run->prune->retire);
-
-        for (size_t k = 0; warns && k < steps->items.count; ++k) {
-            warns = !lq_step_renames(lq_step_at(steps, k)) ||
-                    !lq_str_equal(lq_step_at(steps, k)->name, at->name);
-        }
-        if (warns) {
-            lq_warning(run->diags, NULL, "%s%s",
-                       lq_in_vhost(run->diags->arena, at->vhost, at->advice),
-                       effect);
-        }
-        has_warned |= warns;
-    }
-    return has_warned;
-}
-
-/* Whether a step declares a main queue that the broker lacks. */
-static bool adds_main_queue(const struct lq_steps *steps)
+/* Whether a step may give a queue a binding, by itself or with a new queue. */
+static bool may_bind(const struct lq_steps *steps)
 {
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
 
-        if (step->queue && !step->partner && step->role == LQ_ROLE_MAIN) {
+        if (step->kind == LQ_STEP_BIND || step->queue) {
             return true;
         }
     }
     return false;
 }
 
-/* Warns of each new queue that may be an old queue under another name. */
-static void warn_of_renames(const struct lq_steps_run *run)
+/* Refuses the renames and the moves of keys that a run would leave half done.
+ */
+static void check_successors(struct lq_steps_run *run)
 {
-    const struct lq_vhost *const vhost = &run->wanted.first;
-
-    /* a migrate has not compared, and '--only' may hide the old queue */
-    if (run->apply && (warn_of_suggested(run, &run->drift->diff, "") ||
-                       !vhost->plan->whole)) {
+    if (!run->migrate || !(run->refused || may_bind(&run->plan.steps))) {
         return;
     }
-    if (run->migrate && adds_main_queue(&run->plan.steps)) {
-        const struct lq_diff diff =
-            lq_find_renames(&run->wanted, vhost,
-                            run->apply ? lq_run_reading(run, vhost)
-                                       : &lq_part_at(run, 0)->before,
-                            run->diags->arena);
+    for (const struct lq_vhost *at = &run->wanted.first; at; at = at->next) {
+        const struct lq_run_part *const deletions =
+            lq_run_part_in(run, at->name, false);
+        const struct lq_successor_case about = {
+            .wanted = &run->wanted,
+            .vhost = at,
+            .live = run->apply ? lq_run_reading(run, at)
+                               : &lq_part_at(run, 0)->before,
+            .owns_vhost = run->prune && run->prune->owns_vhost,
+            .renames = &run->migrate->renames,
+            .prune = deletions ? &deletions->about : run->prune};
 
-        warn_of_suggested(run, &diff,
-                          "; after this run, both queues get each message");
+        run->diags->vhost = at->name;
+        run->refused |= lq_refuse_successors(&about, run->diags);
     }
+    run->diags->vhost = NULL;
 }
 
 /* Adds the names by which `forget` would have prevented a deletion. */
@@ -408,7 +384,7 @@ void lq_run_list_left(struct lq_steps_run *run)
         }
     }
     check_forgotten(run);
-    warn_of_renames(run);
+    check_successors(run);
     if (!run->apply) {
         return;
     }

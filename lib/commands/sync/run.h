@@ -278,8 +278,8 @@ void lq_run_list_steps(struct lq_steps_run *run,
                        const struct lq_run_part *part);
 
 /*
- * left.c: adds to the plan what it leaves behind, and warns of likely renames.
- * Sets `refused` if `forget` almost names an object that the plan deletes.
+ * left.c: adds to the plan what it leaves behind. Sets `refused` if `forget`
+ * almost names an object that the plan deletes, and as diff/successors.h says.
  */
 void lq_run_list_left(struct lq_steps_run *run);
 

@@ -96,6 +96,11 @@ static enum exchange_type type_of(const struct lq_live_exchange *exchange)
     return PLUGIN;
 }
 
+bool lq_exchange_picks_one(const struct lq_live_exchange *exchange)
+{
+    return exchange && type_of(exchange) == ONE_OF;
+}
+
 struct lq_alternate lq_alternate_of(const struct lq_live_exchange *exchange,
                                     const struct lq_policies *policies)
 {
