@@ -78,17 +78,11 @@ static const struct option_row *const options[] = {&format_option,
                                                    &option_update_passwords,
                                                    &option_force_default_type,
                                                    NULL};
-static const struct option_row *const apply_options[] = {&dry_run_option,
-                                                         &no_preflight_option,
-                                                         &max_in_flight_option,
-                                                         &pause_option,
-                                                         &fail_option,
-                                                         &confirm_option,
-                                                         &option_no_confirm,
-                                                         &option_yes,
-                                                         &option_expect_dropped,
-                                                         &option_read_messages,
-                                                         NULL};
+static const struct option_row *const apply_options[] = {
+    &dry_run_option,        &no_preflight_option,  &max_in_flight_option,
+    &pause_option,          &fail_option,          &confirm_option,
+    &option_no_confirm,     &option_yes,           &option_ignore,
+    &option_expect_dropped, &option_read_messages, NULL};
 
 /* "3 exchanges, 5 queues, 5 bindings", counted in one way */
 static const char *counted(struct lq_arena *arena,
@@ -541,10 +535,7 @@ static enum exit_code run_command(struct invocation *invocation)
                               "'--no-preflight' cannot set the policies of the "
                               "entries: leave it out");
     }
-    code = findings_show_errors(invocation, policies);
-    if (code == EXIT_DONE) {
-        code = find_consent(invocation, &asks);
-    }
+    code = find_consent(invocation, &asks);
     if (code == EXIT_DONE) {
         code = check_saved_plan(invocation);
     }

@@ -55,6 +55,7 @@ static const struct option_row *const options[] = {&option_only,
                                                    &option_rename,
                                                    &option_publishers_stopped,
                                                    &option_hold_publishers,
+                                                   &option_ignore,
                                                    &option_expect_dropped,
                                                    &option_read_messages,
                                                    &steps_no_lock_option,
@@ -131,11 +132,8 @@ enum exit_code migrate_pass_options(struct invocation *invocation)
         policy_options_settle(invocation, &given, &policies) != EXIT_DONE) {
         return EXIT_INVALID;
     }
-    const enum exit_code code = input_outcome(
-        invocation, lilyq_set_migrate_policies(invocation->run, policies));
-    return code == EXIT_DONE && invocation->command->traits.deploys
-               ? findings_show_errors(invocation, policies)
-               : code;
+    return input_outcome(invocation,
+                         lilyq_set_migrate_policies(invocation->run, policies));
 }
 
 static enum exit_code prepare(struct invocation *invocation,

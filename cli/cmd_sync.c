@@ -1,6 +1,7 @@
 #include "acting.h"
 #include "connection.h"
 #include "definitions.h"
+#include "findings.h"
 #include "output.h"
 #include "owner.h"
 #include "policy.h"
@@ -40,6 +41,7 @@ static const struct option_row *const options[] = {&steps_preview_option,
                                                    &option_hold_publishers,
                                                    &option_update_passwords,
                                                    &option_force_default_type,
+                                                   &option_ignore,
                                                    &option_expect_dropped,
                                                    &option_read_messages,
                                                    &option_policies,

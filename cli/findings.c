@@ -73,8 +73,8 @@ enum exit_code findings_check_names(struct invocation *invocation)
         struct lilyq_problem problem = *next;
         const bool is_finding = lq_has_prefix(next->text, "LQ044 ");
 
-        if (is_finding && invocation->command->traits.checks_files) {
-            continue; /* findings_show() prints it */
+        if (is_finding && option_find(invocation->command, "ignore")) {
+            continue; /* the command shows it among the findings of lint */
         }
         /* the library calls it a warning, since it stops nothing */
         if (is_finding && !invocation->reporter.quiet) {
@@ -122,7 +122,7 @@ bool findings_replace(const struct invocation *invocation,
          lq_str_equal(problem->text, LQ_ENTRY_NOT_READ))) {
         return true;
     }
-    return (traits->checks_files || traits->deploys) &&
+    return !traits->lints && option_find(invocation->command, "ignore") &&
            strstr(problem->text, "': " LQ_CREATES_NO);
 }
 
@@ -185,32 +185,6 @@ enum exit_code findings_show(struct invocation *invocation,
         report_warning(invocation,
                        "some brokers refuse this plan; if yours do not, use "
                        "'--broker-version' or '--ignore CODE'");
-    }
-    return code;
-}
-
-enum exit_code findings_show_errors(struct invocation *invocation,
-                                    const struct lilyq_policy_options *policies)
-{
-    const struct lilyq_lint_options options = {.policies = policies};
-    struct lilyq_findings found = {0};
-
-    if (invocation->reporter.quiet) {
-        return EXIT_DONE;
-    }
-    enum exit_code code = option_set(invocation, LILYQ_OPTION_LINT_ERRORS, 1);
-    if (code == EXIT_DONE) {
-        code = input_outcome(
-            invocation, lilyq_lint(invocation->run, &options, NULL, &found));
-    }
-    if (code == EXIT_DONE) {
-        code = show(invocation, LILYQ_LINT_BRIEF, LILYQ_SEVERITY_ERROR,
-                    &(struct lilyq_sink){output_write_error, NULL});
-    }
-    if (code == EXIT_DONE && found.errors > 0) {
-        report_warning(invocation,
-                       "lint's errors do not stop this run; in CI, use 'lilyq "
-                       "plan'");
     }
     return code;
 }

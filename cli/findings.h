@@ -33,15 +33,6 @@ bool findings_replace(const struct invocation *invocation,
                       const struct lilyq_problem *problem);
 
 /*
- * Shows on stderr the errors that lint finds without a broker, for a command
- * that deploys the files with `policies`, which may be NULL. They fail no
- * command, so a quiet run shows none.
- */
-enum exit_code
-findings_show_errors(struct invocation *invocation,
-                     const struct lilyq_policy_options *policies);
-
-/*
  * Lints the plan without a broker, and shows on stderr the findings that reach
  * findings_severity(), and what a broker may refuse. A quiet run shows them
  * only if they fail it. Reports why it cannot lint.

@@ -18,16 +18,8 @@ static const char *message_of(const struct lq_lint_report *report,
         report->version.known || report->graph
             ? ""
             : lq_lint_rule_versions(lq_lint_rule(finding->code), arena);
-    const char *label = "";
+    const char *const label = lq_lint_label(finding, arena);
 
-    if (finding->section) {
-        label = lq_format(arena, "%s ",
-                          lq_route_section_label(finding->section, arena));
-    } else if (finding->group) {
-        label =
-            lq_format(arena, finding->queue ? "queue '%s': " : "[queue:%s] ",
-                      lq_shown(arena, finding->group));
-    }
     return lq_in_vhost(arena, finding->vhost,
                        lq_format(arena, "%s%s%s%s%s", label, finding->text,
                                  *versions ? " (" : "", versions,

@@ -5,6 +5,7 @@
 #include "broker/url.h"
 #include "change/apply/backlog.h"
 #include "change/apply/job.h"
+#include "change/apply/lint_guard.h"
 #include "change/apply/policy_guard.h"
 #include "change/apply/under_way.h"
 #include "compare/findings/amqp.h"
@@ -23,7 +24,6 @@
 struct vhost_apply {
     const struct lq_vhost *vhost;
     struct lq_live live; /* if the management API is used */
-    const struct lq_live *reported; /* of with_listed_policies(), or NULL */
     struct lq_apply_options options;
     struct lq_job topology;
     struct lq_policy_job policies; /* has `policies` once there are any */
@@ -40,6 +40,7 @@ struct lq_apply_run {
     struct lq_policy_wants own_policies; /* if the request has `policies` */
     struct lq_drop_consent consent;      /* unless the request has one */
     struct lq_backlogs backlogs;
+    struct lq_introduced lint_errors; /* a sync lints its whole plan instead */
     uint64_t durable_at; /* as in struct lq_apply_options */
     bool conflict;       /* in the check, or in a write */
     bool wrote;          /* to a topology or a policy */
@@ -222,7 +223,7 @@ static void end_vhost(struct lq_apply_run *run, struct vhost_apply *job,
 
     lq_job_end(&job->topology, status);
     report->management = job->live.source;
-    report->live = job->reported ? job->reported : job->options.live;
+    report->live = job->options.live;
     if (client->amqp.used) {
         report->broker =
             lq_connection_address(run->diags->arena, client->amqp.used);
@@ -356,44 +357,6 @@ static enum lq_status compare_vhost(const struct lq_apply_run *run,
     return status;
 }
 
-/*
- * The state of a vhost for its report. Files without policies need none read,
- * but the report names a listed policy that has left them. That reading decides
- * no write, and may fail.
- */
-static const struct lq_live *
-with_listed_policies(const struct lq_client *client,
-                     const struct lq_topology *plan, const struct lq_live *live)
-{
-    const struct lq_owner_list *const list =
-        plan->skips_policies || lq_live_has(live, LQ_LIVE_HAS_POLICIES)
-            ? NULL
-            : lq_list_of_plan(plan, live);
-    const struct lq_diags before = *client->diags;
-    bool lists_policy = false;
-    struct lq_live again;
-
-    for (size_t i = 0; list && i < list->lines.items.count; ++i) {
-        lists_policy |=
-            lq_has_prefix(lq_line_at(&list->lines, i), LQ_LINE_POLICY " ");
-    }
-    if (!lists_policy) {
-        return live;
-    }
-    const enum lq_status status = lq_live_ask(
-        client->management, client->vhost,
-        &(struct lq_live_wants){.policies = true}, client->diags, &again);
-    struct lq_live *const copy = lq_clone(live->arena, live, sizeof(*live));
-
-    lq_diags_excuse(client->diags, &before);
-    lq_arena_note(live->arena, status);
-    if (copy && status == LQ_OK) {
-        copy->policies = again.policies;
-        copy->parts |= again.parts & LQ_LIVE_HAS_POLICIES;
-    }
-    return copy;
-}
-
 /* Reads a vhost, guards its policies, and compares it. Writes nothing. */
 static enum lq_status check_vhost(struct lq_apply_run *run,
                                   struct vhost_apply *job)
@@ -404,11 +367,10 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
     struct lq_records_job *const records =
         run->survey->records.wanted ? &run->survey->records : NULL;
     const bool has_policies = options->policies || plan->policy_count > 0;
-    const struct lq_live_wants wants = {
-        .policies =
-            has_policies || records || lq_has_quorum_dlq(lq_v2_part(plan)),
-        .limits = plan->policy_count > 0 || records,
-        .limits_for = plan};
+    const struct lq_live_wants wants = {.policies = true,
+                                        .limits =
+                                            plan->policy_count > 0 || records,
+                                        .limits_for = plan};
     const bool exists = lq_survey_has_vhost(run->survey);
     enum lq_status status = LQ_OK;
 
@@ -437,7 +399,6 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
     }
     if (status == LQ_OK && run->owner.survey) {
         lq_map_keep(&run->survey->readings, client->vhost, &job->live);
-        job->reported = with_listed_policies(client, plan, &job->live);
     }
     if (records) {
         job->options.durable_at = &run->durable_at;
@@ -460,6 +421,14 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         return status;
     }
     status = compare_vhost(run, job);
+    if (!run->request->survey && !client->busy_lock.name &&
+        (status == LQ_OK || job->topology.conflict)) {
+        status =
+            lq_worse(status, lq_lint_guard_apply(&run->lint_errors, job->vhost,
+                                                 job->topology.report,
+                                                 &run->survey->records,
+                                                 job->options.live));
+    }
     if (status == LQ_OK && !records && job->policies.order.count > 0) {
         status = lq_policy_require_tag(client, "set");
     }
@@ -623,6 +592,7 @@ static enum lq_status refuse_conflicts(struct lq_apply_run *run)
 {
     run->conflict |= !lq_drop_consent_check(&run->consent, run->diags);
     run->conflict |= run->survey->records.conflict;
+    run->conflict |= lq_introduced_refuse(&run->lint_errors);
     run->report->cause = run->conflict ? LILYQ_CAUSE_CONFLICT : LILYQ_NO_CAUSE;
     return run->conflict ? LQ_REFUSED : LQ_OK;
 }
@@ -767,7 +737,11 @@ enum lq_status lq_apply_check(const struct lq_apply_request *request,
         return LQ_NOMEM;
     }
     *run = (struct lq_apply_run){
-        .request = request, .diags = diags, .report = report, .survey = survey};
+        .request = request,
+        .diags = diags,
+        .report = report,
+        .survey = survey,
+        .lint_errors = {.wanted = request->wanted, .diags = diags}};
     *out = run;
     if (begin(run) != LQ_OK) {
         return LQ_NOMEM;

@@ -166,6 +166,7 @@ static enum lilyq_status set(struct lilyq *run, enum lilyq_option option,
     if (run->options && !run->arena.failed) {
         run->options[option] = value;
         run->config.environment = lq_option_text(run, LILYQ_OPTION_ENVIRONMENT);
+        run->wanted.accepted = lq_option_text(run, LILYQ_OPTION_LINT_IGNORE);
         run->wanted.default_policies =
             lq_option_number(run, LILYQ_OPTION_DEFAULT_POLICIES);
     }

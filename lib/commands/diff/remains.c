@@ -1,22 +1,18 @@
 #include "commands/diff/remains.h"
 
+#include "change/apply/lint_guard.h"
 #include "change/steps/deployed.h"
 #include "commands/diff/diff.h"
 #include "compare/findings/neighbours.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 
-static bool was_found(const struct lq_outcome *outcome)
-{
-    return outcome->result == LQ_EXISTING || outcome->result == LQ_VERIFIED;
-}
-
 static size_t count_found(const struct lq_outcome *outcomes, size_t count)
 {
     size_t found = 0;
 
     for (size_t i = 0; i < count; ++i) {
-        found += was_found(&outcomes[i]);
+        found += lq_was_found(&outcomes[i]);
     }
     return found;
 }
@@ -37,7 +33,7 @@ static bool held_only_planned(const struct lq_topology *plan,
                                report->policies ? report->policies->count : 0);
 
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        found += was_found(&report->exchanges[i]) &&
+        found += lq_was_found(&report->exchanges[i]) &&
                  !lq_name_is_reserved(plan->exchanges[i].name);
     }
     for (size_t i = 0; i < live->exchanges.count; ++i) {
@@ -52,44 +48,14 @@ static bool held_only_planned(const struct lq_topology *plan,
     return held == found;
 }
 
-/* Copies the planned objects that apply writes, and sets their `count`. */
-static const void *written(const void *objects, size_t size, size_t *count,
-                           const struct lq_outcome *outcomes,
-                           struct lq_arena *arena)
-{
-    struct lq_array out = {.item_size = size};
-
-    for (size_t i = 0; i < *count; ++i) {
-        if (!was_found(&outcomes[i]) && outcomes[i].result != LQ_UNVERIFIED) {
-            lq_array_add(&out, (const char *)objects + i * size, arena);
-        }
-    }
-    *count = out.count;
-    return out.items;
-}
-
 /* What a vhost holds after the writes of a report. LQ_OK or LQ_NOMEM. */
 static enum lq_status predict(const struct lq_topology *plan,
                               const struct lq_apply_report *report,
                               struct lq_live *out)
 {
     struct lq_arena *const arena = report->live->arena;
-    struct lq_topology new = {.exchange_count = plan->exchange_count,
-                              .queue_count = plan->queue_count,
-                              .binding_count = plan->binding_count};
+    const struct lq_topology new = lq_apply_writes(plan, report, arena);
 
-    new.exchanges = written(plan->exchanges, sizeof(*plan->exchanges),
-                            &new.exchange_count, report->exchanges, arena);
-    new.queues = written(plan->queues, sizeof(*plan->queues), &new.queue_count,
-                         report->queues, arena);
-    new.bindings = written(plan->bindings, sizeof(*plan->bindings),
-                           &new.binding_count, report->bindings, arena);
-    if (report->policies) {
-        new.policy_count = report->policies->count;
-        new.policies =
-            written(report->policies->list, sizeof(*plan->policies),
-                    &new.policy_count, report->policy_outcomes, arena);
-    }
     *out = *report->live;
     return new.exchanges || new.queues || new.bindings || new.policies
                ? lq_live_deployed(&new, report->live, out)

@@ -1,11 +1,14 @@
-/* What a run does to the routing of bindings that it does not change. */
+/* Checks the state that a run leaves: its routing, and the errors of lint. */
 #include "commands/sync/run.h"
 
 #include "broker/read/status.h"
+#include "change/apply/policy_guard.h"
 #include "change/loss/neighbours.h"
 #include "change/steps/deployed.h"
 #include "change/steps/routing.h"
 #include "compare/findings/neighbours.h"
+#include "compare/lint/introduced.h"
+#include "core/base/text.h"
 
 /* Refuses the unbinds with which Khepri would end the routing of a kept
  * binding. */
@@ -58,8 +61,31 @@ static bool may_change_exchanges(const struct lq_steps *steps)
     return false;
 }
 
+/* Lints `after`, once it has the operator policies of the steps too. */
+static enum lq_status check_lint(const struct lq_steps_run *run,
+                                 const struct lq_vhost *vhost,
+                                 const struct lq_live *before,
+                                 struct lq_live after,
+                                 struct lq_introduced *errors)
+{
+    const struct lq_steps *const steps = &run->plan.steps;
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (step->record && step->record->kind == LQ_RECORD_OPERATOR_POLICY &&
+            lq_str_equal(step->record->vhost, after.vhost)) {
+            lq_live_take_operator_policy(&after, step->record,
+                                         lq_step_deletes(step->kind));
+        }
+    }
+    return lq_introduced_find(errors, vhost, before,
+                              steps->items.count > 0 ? &after : before);
+}
+
 static enum lq_status check_vhost(struct lq_steps_run *run,
                                   const struct lq_vhost_pair *pair,
+                                  struct lq_introduced *errors,
                                   const struct lq_map *accepting)
 {
     const struct lq_vhost *const vhost = &pair->now;
@@ -71,6 +97,7 @@ static enum lq_status check_vhost(struct lq_steps_run *run,
     const struct lq_live *const before =
         first ? &first->before : lq_run_reading(run, vhost);
     const bool owns_vhost = run->prune && run->prune->owns_vhost;
+    enum lq_status status = LQ_OK;
 
     if (!before || !before->arena) {
         return LQ_OK;
@@ -86,8 +113,10 @@ static enum lq_status check_vhost(struct lq_steps_run *run,
     }
     if (run->migrate) {
         lq_warn_shared_keys(vhost->plan, &after, accepting, run->diags);
+        status = check_lint(run, vhost, before, after, errors);
     }
-    return deletions ? check_unbinds(run, deletions, &after) : LQ_OK;
+    return status == LQ_OK && deletions ? check_unbinds(run, deletions, &after)
+                                        : status;
 }
 
 enum lq_status lq_run_check_routing(struct lq_steps_run *run)
@@ -96,14 +125,16 @@ enum lq_status lq_run_check_routing(struct lq_steps_run *run)
         lq_accepting_entries(&run->wanted, run->diags->arena);
     const struct lq_array pairs =
         lq_survey_pairs(&run->survey, &run->wanted, run->plan.against);
+    struct lq_introduced errors = {.wanted = &run->wanted, .diags = run->diags};
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < pairs.count && status == LQ_OK; ++i) {
         const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
 
         run->diags->vhost = pair->now.name;
-        status = check_vhost(run, pair, &accepting);
+        status = check_vhost(run, pair, &errors, &accepting);
     }
     run->diags->vhost = NULL;
+    run->refused |= lq_introduced_refuse(&errors);
     return lq_arena_status(run->diags->arena, status);
 }

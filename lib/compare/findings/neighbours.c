@@ -88,7 +88,9 @@ static const struct lq_queue_edge *check_key(struct shared_search *search,
     /* a delayed first publish is meant for all subscribers */
     struct lq_shared_key shared = {
         .is_retry = from->purpose == LQ_PURPOSE_WAITING &&
-                    (from->in || (from->hints & LQ_HINT_RETRY))};
+                    (from->in || (from->hints & LQ_HINT_RETRY)),
+        .is_foreign = lq_map_get(&search->others, from->queue->name),
+        .exchange = from->exchange};
     struct lq_few names = {.count = 0};
     size_t length = 0;
 
@@ -108,7 +110,7 @@ static const struct lq_queue_edge *check_key(struct shared_search *search,
     }
     /* a former bucket of the files gets no further retries */
     if (names.count == 0 ||
-        (!lq_map_get(&search->others, from->queue->name) &&
+        (!shared.is_foreign &&
          !lq_queue_named(search->whole, from->queue->name))) {
         return end;
     }
@@ -123,8 +125,13 @@ static const struct lq_queue_edge *check_key(struct shared_search *search,
                 shared.is_retry ? "retry" : "dead letter",
                 lq_shown(arena, from->exchange), lq_shown(arena, at->key.text),
                 lq_shown(arena, name), lq_few_text(&names, arena));
-            lq_map_keep(&search->found, name,
-                        lq_clone(arena, &shared, sizeof(shared)));
+            struct lq_shared_key *const kept = lq_map_keep(
+                &search->found, name, lq_clone(arena, &shared, sizeof(shared)));
+
+            /* a mere foreign binding must not hide an error */
+            if (kept && !kept->has_entry && !kept->is_foreign) {
+                *kept = shared;
+            }
         }
     }
     return end;
@@ -165,6 +172,11 @@ struct lq_array lq_shared_keys(const struct lq_topology *plan,
     return out;
 }
 
+bool lq_is_plain_subscriber(const struct lq_shared_key *shared)
+{
+    return shared->queue->logical && !shared->has_entry && !shared->is_foreign;
+}
+
 void lq_warn_shared_keys(const struct lq_topology *plan,
                          const struct lq_live *deployed,
                          const struct lq_map *accepting, struct lq_diags *diags)
@@ -173,14 +185,13 @@ void lq_warn_shared_keys(const struct lq_topology *plan,
 
     for (size_t i = 0; i < found.count; ++i) {
         const struct lq_shared_key *const at = lq_array_at(&found, i);
-        const struct lq_logical *const logical = at->queue->logical;
 
-        if (!logical || !lq_map_get(accepting, logical->entry->name)) {
-            lq_warning(diags, at->queue->place, "%s: %s", at->text,
-                       at->is_retry
-                           ? "give each service that retries an exchange of "
-                             "its own; " LQ_SEE_SAME_EVENT
-                           : "give the entry another dead_letter_routing_key");
+        if (lq_is_plain_subscriber(at) &&
+            !lq_map_get(accepting, at->queue->logical->entry->name)) {
+            lq_warning(diags, at->queue->place,
+                       "%s: give each service that retries an exchange of its "
+                       "own; " LQ_SEE_SAME_EVENT,
+                       at->text);
         }
     }
 }

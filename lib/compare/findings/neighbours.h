@@ -22,9 +22,11 @@ struct lq_map lq_neighbour_queues(const struct lq_topology *plan,
 /* A planned queue whose retries, or dead letters, neighbours get too. */
 struct lq_shared_key {
     const struct lq_queue *queue;
-    bool is_retry;    /* else the queues are the DLQs of entries */
-    bool has_entry;   /* a neighbour's queue belongs to an entry */
-    const char *text; /* a printable sentence that names the queues */
+    bool is_retry;        /* else the queues are the DLQs of entries */
+    bool has_entry;       /* a neighbour's queue belongs to an entry */
+    bool is_foreign;      /* the messages come from a neighbour's queue */
+    const char *exchange; /* through which they come */
+    const char *text;     /* a printable sentence that names the queues */
 };
 
 /*
@@ -35,7 +37,14 @@ struct lq_shared_key {
 struct lq_array lq_shared_keys(const struct lq_topology *plan,
                                const struct lq_live *deployed);
 
-/* Warns of each, except for the entries whose names are in `accepting`. */
+/*
+ * Whether the retries of an entry reach only such queues of neighbours as
+ * belong to no entry. Those may just keep a record, so that is no error of
+ * lint, but a foreign binding.
+ */
+bool lq_is_plain_subscriber(const struct lq_shared_key *shared);
+
+/* Warns of each of those, except for the entries in `accepting`, by name. */
 void lq_warn_shared_keys(const struct lq_topology *plan,
                          const struct lq_live *deployed,
                          const struct lq_map *accepting,

@@ -27,6 +27,7 @@ struct lint_input {
     struct lq_map warnings;    /* struct lq_array of struct lq_diag, by vhost */
     struct lq_array general;   /* those that name no vhost */
     struct lq_array of_sections; /* for lint_entries(): lint/sections.h */
+    const struct lq_live *state; /* `before` or `after` of the request */
 };
 
 /* Reads the source, which must show a broker as a whole. */
@@ -145,6 +146,23 @@ static struct lq_array find_shared_keys(const struct lint_input *input,
     return lq_shared_keys(&plan, &deployed);
 }
 
+/*
+ * Finds the policies that drop messages of entries. No other difference is an
+ * error, and the whole comparison would slow every deployment down.
+ */
+static enum lq_status diff_policies(const struct lq_topology *entries,
+                                    const struct lq_live *live,
+                                    struct lq_arena *arena, struct lq_diff *out)
+{
+    struct lq_policies policies;
+
+    if (lq_policies_init(&policies, live, arena) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    lq_diff_overridden(entries, &policies, true, arena, out);
+    return lq_diff_order(entries, arena, out);
+}
+
 /* What lq_lint_under_ties() passes to the lints of a vhost. */
 struct vhost_job {
     const struct lint_input *input;
@@ -152,7 +170,8 @@ struct vhost_job {
     struct lq_vhost_lint *check;  /* for lint_graph() */
 };
 
-/* Lints entries on a source, which `live` shows with the entries' policies. */
+/* Lints entries on a source or state, which `live` shows with their policies.
+ */
 static enum lq_status lint_on_source(const void *context,
                                      const struct lq_live *live,
                                      struct lq_lint_report *out)
@@ -161,9 +180,11 @@ static enum lq_status lint_on_source(const void *context,
     const struct lq_vhost *const vhost = job->vhost;
     struct lq_arena *const arena = job->input->arena;
     struct lq_lint_settings settings = settings_of(job->input, vhost);
-    struct lq_diff diff;
+    struct lq_diff diff = {.counts = {0}};
     const enum lq_status status =
-        lq_diff_all(vhost->entries, live, NULL, arena, &diff);
+        job->input->state
+            ? diff_policies(vhost->entries, live, arena, &diff)
+            : lq_diff_all(vhost->entries, live, NULL, arena, &diff);
 
     if (status != LQ_OK) {
         return status;
@@ -178,6 +199,29 @@ static enum lq_status lint_on_source(const void *context,
     return lq_lint(vhost->entries, &settings, arena, out);
 }
 
+/* Calls lint_on_source() under each winner of the ties of `live`. */
+static enum lq_status lint_entries_on(const struct lint_input *input,
+                                      const struct lq_vhost *vhost,
+                                      const struct lq_live *live,
+                                      struct lq_lint_report *out)
+{
+    struct lq_policies policies;
+
+    if (lq_policies_init(&policies, live, input->arena) != LQ_OK) {
+        return LQ_NOMEM;
+    }
+    return lq_lint_under_ties(
+        &(struct lq_tie_lint){.policies = &policies,
+                              .entries = vhost->entries,
+                              .run = lint_on_source,
+                              .context =
+                                  &(struct vhost_job){input, vhost, NULL},
+                              .accepted = &input->accepted,
+                              .only_errors = input->request->only_errors,
+                              .arena = input->arena},
+        out);
+}
+
 /*
  * Lints entries alone. Their policies count as set on the source, or, without
  * one, on a broker that has no others.
@@ -190,9 +234,11 @@ static enum lq_status lint_entries(const struct lint_input *input,
     struct lq_lint_settings settings = settings_of(input, vhost);
     const struct lq_own_policies *own = NULL;
     struct lq_live live;
-    struct lq_policies policies;
     enum lq_status status = LQ_OK;
 
+    if (input->state) {
+        return lint_entries_on(input, vhost, input->state, out);
+    }
     lq_live_init(&live, NULL, input->arena);
     if (options->source) {
         status = read_live(input->request, &live);
@@ -221,19 +267,7 @@ static enum lq_status lint_entries(const struct lint_input *input,
     }
     warn_unseen(input->diags, &live);
     lq_warn_unfinished(lq_v2_part(vhost->plan), &live, input->diags);
-    if (lq_policies_init(&policies, &live, input->arena) != LQ_OK) {
-        return LQ_NOMEM;
-    }
-    return lq_lint_under_ties(
-        &(struct lq_tie_lint){.policies = &policies,
-                              .entries = vhost->entries,
-                              .run = lint_on_source,
-                              .context =
-                                  &(struct vhost_job){input, vhost, NULL},
-                              .accepted = &input->accepted,
-                              .only_errors = input->request->only_errors,
-                              .arena = input->arena},
-        out);
+    return lint_entries_on(input, vhost, &live, out);
 }
 
 /* Whether definitions add a queue or a binding to those of the entries. */
@@ -265,10 +299,12 @@ static enum lq_status lint_beside(const struct lint_input *input,
     settings.live = &live;
     settings.diff = &diff;
     settings.shared = check->shared;
+    settings.shared_keys = check->shared_keys;
     settings.of_sections =
         lq_section_findings(&input->request->wanted->config->route_sections,
                             vhost->all, out, arena);
-    if (vhost->all->policy_count + vhost->all->operator_policy_count > 0) {
+    if (input->state ||
+        vhost->all->policy_count + vhost->all->operator_policy_count > 0) {
         lq_diff_overridden(entries, &check->graph->policies,
                            settings.only_errors, arena, &diff);
     }
@@ -466,16 +502,26 @@ static enum lq_status lint_queues(struct lint_input *input,
     if (!live || !graph || !warnings) {
         return LQ_NOMEM;
     }
-    enum lq_status status = vhost ? read_input(input, vhost->all, live)
-                                  : read_live(input->request, live);
+    enum lq_status status = LQ_OK;
+    if (input->state) {
+        *live = *input->state;
+        check.is_deployed = true;
+    } else {
+        status = vhost ? read_input(input, vhost->all, live)
+                       : read_live(input->request, live);
+    }
     if (status != LQ_OK) {
         return status;
     }
+    if (input->state && vhost) {
+        check.shared_keys = lq_shared_keys(vhost->all, live);
+    }
     check.warnings = *warnings;
     check.lacks_routes = vhost && lacks_routes(input->request->wanted);
-    check.file = vhost || input->request->options->source->definitions
-                     ? live->source
-                     : NULL;
+    check.file =
+        vhost || input->state || input->request->options->source->definitions
+            ? live->source
+            : NULL;
     if (check.version.known) {
         live->version = lq_format(input->arena, "%u.%u", check.version.major,
                                   check.version.minor);
@@ -488,7 +534,7 @@ static enum lq_status lint_queues(struct lint_input *input,
                    "%s has no queues to check in this vhost", live->source);
     }
     const bool has_entries = vhost && vhost->entries->logical_count > 0;
-    if (has_entries) {
+    if (has_entries && !input->state) {
         status = add_own_policies(input, vhost, live);
     }
     if (status == LQ_OK) {
@@ -508,7 +554,7 @@ static enum lq_status lint_queues(struct lint_input *input,
                 .arena = input->arena},
             out);
     }
-    if (status == LQ_OK && !check.file) {
+    if (status == LQ_OK && !check.file && !input->state) {
         warn_hidden(input->diags, graph);
     }
     if (status == LQ_OK && !check.is_part && !check.only_errors) {
@@ -581,7 +627,8 @@ static enum lq_status find_in_sections(struct lint_input *input)
 {
     const struct lq_wanted *const wanted = input->request->wanted;
 
-    if (!input->request->options->source || !wanted->first.all->only_sections) {
+    if (!(input->request->options->source || input->request->after) ||
+        !wanted->first.all->only_sections) {
         input->of_sections =
             lq_section_findings(&wanted->config->route_sections,
                                 wanted->first.all, NULL, input->arena);
@@ -595,6 +642,7 @@ static enum lq_status find_in_sections(struct lint_input *input)
     request.options = &no_options;
     offline.request = &request;
     offline.accepted.count = 0;
+    offline.state = NULL;
     const enum lq_status status =
         lint_queues(&offline, &wanted->first, &report);
 
@@ -670,4 +718,36 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
         out->chosen = mark_chosen(first, input.arena);
     }
     return status;
+}
+
+enum lq_status lq_lint_errors(const struct lq_lint_request *request,
+                              const struct lq_vhost *vhost,
+                              struct lq_lint_report *out)
+{
+    static const struct lilyq_lint_options no_options;
+    struct lq_arena *const arena = request->diags->arena;
+    struct lq_lint_request errors = *request;
+    struct lint_input input = {.request = &errors,
+                               .diags = request->diags,
+                               .arena = arena,
+                               .warnings.arena = arena,
+                               .general.item_size = sizeof(struct lq_diag),
+                               .state = request->after ? request->after
+                                                       : request->before};
+    enum lq_status status = lq_accepted_parse(request->wanted->accepted,
+                                              request->diags, &input.accepted);
+
+    errors.options = &no_options;
+    errors.only_errors = true;
+    if (status != LQ_OK) {
+        return status;
+    }
+    /* as in lq_lint_input(), only the files alone lint sections as a graph */
+    if (!vhost ||
+        (vhost->all->entries && !(vhost->all->only_sections && input.state))) {
+        read_warnings(&input);
+        return lint_queues(&input, vhost, out);
+    }
+    status = find_in_sections(&input);
+    return status == LQ_OK ? lint_entries(&input, vhost, out) : status;
 }

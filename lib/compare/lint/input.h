@@ -16,6 +16,10 @@ struct lq_lint_request {
     const char *accepted;            /* see lq_accepted_parse() */
     const char *file_version; /* replaces that of the definitions; or NULL */
     struct lq_diags *diags;
+    /* For lq_lint_errors(), at most one: a virtual host as it is before a run,
+       or as the run leaves it. Without either, the files stand alone. */
+    const struct lq_live *before;
+    const struct lq_live *after;
 };
 
 /*
@@ -24,5 +28,14 @@ struct lq_lint_request {
  */
 enum lq_status lq_lint_input(const struct lq_lint_request *request,
                              struct lq_lint_report *out) LQ_CHECK;
+
+/*
+ * Finds only the errors of the files for one virtual host. With `vhost` NULL,
+ * finds those of all queues of `before`. Of the request, it needs only
+ * `wanted`, `diags` and the state. No I/O. LQ_OK, LQ_INVALID or LQ_NOMEM.
+ */
+enum lq_status lq_lint_errors(const struct lq_lint_request *request,
+                              const struct lq_vhost *vhost,
+                              struct lq_lint_report *out) LQ_CHECK;
 
 #endif

@@ -18,7 +18,7 @@ add(struct lq_lint_run *run, struct lq_lint_finding finding, const char *format,
         lq_lint_rule_holds(rule, run->settings->version)) {
         finding.order = run->findings.count;
         finding.text = lq_vformat(run->arena, format, args);
-        finding.advice = rule->advice;
+        finding.advice = run->advice ? run->advice : rule->advice;
         lq_array_add(&run->findings, &finding, run->arena);
     }
 }
@@ -33,6 +33,7 @@ void lq_lint_found(struct lq_lint_run *run, enum lq_lint_code code,
                                       .logical = logical,
                                       .group = entry->name,
                                       .member = run->member,
+                                      .literal = run->literal,
                                       .field = field};
     va_list args;
 
@@ -203,6 +204,20 @@ static bool is_chosen(const struct lq_lint_run *run,
                       const struct lq_logical *logical)
 {
     return logical && run->settings->chosen[logical - run->topology->logicals];
+}
+
+const char *lq_lint_label(const struct lq_lint_finding *finding,
+                          struct lq_arena *arena)
+{
+    if (finding->section) {
+        return lq_format(arena, "%s ",
+                         lq_route_section_label(finding->section, arena));
+    }
+    return finding->group
+               ? lq_format(arena,
+                           finding->queue ? "queue '%s': " : "[queue:%s] ",
+                           lq_shown(arena, finding->group))
+               : "";
 }
 
 void lq_lint_count(struct lq_lint_report *report)

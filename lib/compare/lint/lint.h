@@ -203,6 +203,7 @@ struct lq_lint_finding {
     size_t order;              /* its number in the order of finding */
     const char *vhost;         /* in a report on several; or NULL */
     const char *external; /* the undefined object that LQ065 names; or NULL */
+    const char *literal;  /* the name or key that LQ044 is about; or NULL */
     /* The section that it is about, whose comments may accept it; or NULL. */
     const struct lq_route_section *section;
 };
@@ -241,6 +242,10 @@ enum lq_status lq_lint(const struct lq_topology *topology,
  * without a group come last.
  */
 void lq_lint_sort(struct lq_array *findings);
+
+/* What precedes the text of a finding, such as "[queue:NAME] "; or "". */
+const char *lq_lint_label(const struct lq_lint_finding *finding,
+                          struct lq_arena *arena);
 
 /* Sets `counts` and `ignored` from the findings. */
 void lq_lint_count(struct lq_lint_report *report);

@@ -22,17 +22,25 @@ static bool is_plain(const char *text)
     return !*text;
 }
 
+/* The value of a key in an entry or [broker] section; NULL: it is no text. */
+static const char *text_of(const struct lq_key *key, const void *section)
+{
+    const char *text = NULL;
+
+    if (key->type == LQ_KEY_IDENTITY || key->type == LQ_KEY_TEXT) {
+        memcpy(&text, (const char *)section + key->offset, sizeof(text));
+    }
+    return text;
+}
+
 /* The finding about a key of an entry or of a [broker] section, or NULL. */
 static const char *describe(const struct lq_key *key, const void *section,
                             struct lq_arena *arena)
 {
     const struct lq_entry *const entry =
         key->section == LQ_SECTION_QUEUE ? section : NULL;
-    const char *text = NULL;
+    const char *const text = text_of(key, section);
 
-    if (key->type == LQ_KEY_IDENTITY || key->type == LQ_KEY_TEXT) {
-        memcpy(&text, (const char *)section + key->offset, sizeof(text));
-    }
     /* references are replaced in [broker] */
     if (!text || is_plain(text) ||
         (key->type == LQ_KEY_TEXT && strstr(text, "${"))) {
@@ -56,8 +64,10 @@ void lq_lint_literals(struct lq_lint_run *run, const struct lq_logical *logical)
             describe(lq_key_of(field), logical->entry, run->arena);
 
         if (text) {
+            run->literal = text_of(lq_key_of(field), logical->entry);
             lq_lint_found(run, LQ_LINT_NAME_AS_WRITTEN, logical, field, "%s",
                           text);
+            run->literal = NULL;
         }
     }
 }

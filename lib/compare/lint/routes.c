@@ -160,8 +160,7 @@ static void report_shared_keys(struct lq_lint_run *run)
             lq_array_at(&settings->shared_keys, i);
         const struct lq_logical *const logical = at->queue->logical;
 
-        /* a plain queue that gets the entry's retries is a foreign binding */
-        if (!logical || (!at->has_entry && logical->bucket_count > 0)) {
+        if (!logical || lq_is_plain_subscriber(at)) {
             continue;
         }
         /* one comment accepts others' bindings for every command */
@@ -170,8 +169,15 @@ static void report_shared_keys(struct lq_lint_run *run)
             lq_lint_found(run, LQ_LINT_FOREIGN_BINDING, logical, LQ_FIELD_COUNT,
                           "%s", at->text);
         } else if (at->is_retry) {
+            run->advice =
+                lq_str_equal(at->exchange, logical->entry->exchange_name)
+                    ? "give the entry an exchange of its own, and subscribe "
+                      "with [bindings:NAME]"
+                    : "the other team must return its retries through an "
+                      "exchange of its own";
             lq_lint_found(run, LQ_LINT_SHARED_ROUTING_KEY, logical,
                           LQ_ROUTING_KEY, "%s; " LQ_SEE_SAME_EVENT, at->text);
+            run->advice = NULL;
         } else {
             lq_lint_found(run, LQ_LINT_SHARED_DEAD_LETTER_KEY, logical,
                           LQ_DEAD_LETTER_ROUTING_KEY, "%s", at->text);

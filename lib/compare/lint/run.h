@@ -16,6 +16,8 @@ struct lq_lint_run {
     struct lq_array findings;           /* struct lq_lint_finding */
     const struct lq_lint_guard *guards; /* one for each entry; NULL: unknown */
     const char *member; /* of the findings that are added; or NULL */
+    const char *literal; /* the same */
+    const char *advice;  /* the same; NULL: that of the rule */
     /* The severity of the findings that are added; NULL: that of their rule. */
     const enum lilyq_severity *severity;
 };

@@ -44,6 +44,7 @@ static void add_literal(struct section_lint *lint,
                 .place = {.file = section->place.file, .line = line},
                 .text = lq_format(lint->arena, "%s '%s'%s", subject,
                                   lq_shown(lint->arena, name), why),
+                .literal = name,
                 .advice = "write the name or key as the broker is to get it"});
     }
 }

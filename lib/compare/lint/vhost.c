@@ -1,5 +1,6 @@
 #include "compare/lint/vhost.h"
 
+#include "compare/findings/neighbours.h"
 #include "core/base/text.h"
 
 #include <string.h>
@@ -285,6 +286,23 @@ static void check_queue(struct lq_vhost_lint *lint,
     lq_vhost_check_tie(lint, node);
 }
 
+/*
+ * Reports the queues of definitions that get another team's retries. The other
+ * checks give that error to the waiting queue, which the files do not have.
+ */
+static void check_shared_keys(struct lq_vhost_lint *lint)
+{
+    for (size_t i = 0; i < lint->shared_keys.count; ++i) {
+        const struct lq_shared_key *const at =
+            lq_array_at(&lint->shared_keys, i);
+
+        if (!at->queue->logical && at->is_foreign) {
+            lq_vhost_report(lint, lq_graph_node(lint->graph, at->queue->name),
+                            LQ_LINT_SHARED_ROUTING_KEY, "%s", at->text);
+        }
+    }
+}
+
 /* Notes the queues that the entries, or the definitions, of a plan declare. */
 static void note_planned(const struct lq_vhost_lint *lint,
                          const struct lq_topology *plan, bool of_entries)
@@ -346,6 +364,7 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
     for (size_t i = 0; i < graph->count && !graph->arena->failed; ++i) {
         check_queue(lint, &graph->nodes[i]);
     }
+    check_shared_keys(lint);
     lq_vhost_check_policies(lint);
     if (!lint->only_errors) {
         lq_vhost_check_intent(lint);

@@ -58,7 +58,8 @@ static const char *why_unroutable(const struct lq_vhost_lint *lint,
     }
     if (!lq_live_exchange(graph->live, node->exchange)) {
         return lq_format(graph->arena, "%s does not exist%s", exchange,
-                         lint->input ? " in these files" : "");
+                         lint->input && !lint->is_deployed ? " in these files"
+                                                           : "");
     }
     if (!lq_live_is_source(graph->live, node->exchange)) {
         return lq_format(graph->arena, "nothing is bound to %s", exchange);

@@ -27,6 +27,7 @@ struct lq_wanted {
     const struct lq_skipped_file *skipped; /* for each plan too; or NULL */
     bool entries_only;                     /* LILYQ_OPTION_ENTRIES_ONLY */
     bool default_policies;                 /* LILYQ_OPTION_DEFAULT_POLICIES */
+    const char *accepted;                  /* LILYQ_OPTION_LINT_IGNORE */
     /* How to read the definitions files; `files`, `count` and `spared` are
      * filled in. */
     struct lq_definitions_input definitions;
