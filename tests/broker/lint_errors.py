@@ -1,0 +1,311 @@
+"""The errors of lint in a deployment. Start this program through lint-errors.t."""
+
+import json
+import re
+import shlex
+import sys
+
+from defaults import Team
+from harness import broker
+from harness.fixture import entry, run_cases
+from harness.migrations import binding, definitions, policy, queue
+from harness.program import DRIFT, REFUSED
+
+OWNER = "[broker]\nowner = shop\n"
+KNOWN = "the broker has this error already"
+
+
+def jobs(name="jobs", **keys):
+    return entry(name, **{"retry_attempts": 1, **keys})
+
+
+def section(name, exchange, keys):
+    return f"[bindings:{name}]\nexchange_name = {exchange}\nrouting_keys = {keys}\n"
+
+
+def lost(*names, **arguments):
+    """Return definitions whose queues dead-letter to an exchange that they do not have."""
+    return definitions(*(queue(name, dead_letter_exchange="dlx", **arguments) for name in names))
+
+
+def retrying(*extra, **more):
+    """Return definitions of a queue whose rejected messages return after a delay."""
+    return definitions(
+        queue("jobs", dead_letter_exchange="", dead_letter_routing_key="jobs.retry"),
+        queue("jobs.retry", message_ttl=1000, dead_letter_exchange="shop",
+              dead_letter_routing_key="jobs"),
+        *extra, bindings=[binding("shop", each["name"], "jobs")
+                          for each in ({"name": "jobs"}, *extra)], **more)
+
+
+def write(team, files):
+    """Give a team its entries or definitions; return the name of that file."""
+    is_entries = isinstance(files, str)
+    name = "lilyq.ini" if is_entries else "definitions.json"
+    (team.directory / name).write_text(
+        OWNER + files if is_entries else json.dumps({**files, "lilyq_owner": "shop"}))
+    return name
+
+
+def command_line(command, file):
+    return [*command.split(), *["--yes"] * command.startswith("sync"), file]
+
+
+def refusal(team, arguments, code):
+    """Check that a run and its dry run write nothing; return the options that they advise."""
+    before = team.vhost.topology()
+    dry = team.run(*arguments, "--dry-run", status=REFUSED) \
+        if "--no-preflight" not in arguments else None
+    result = team.run(*arguments, "-q", status=REFUSED)
+    assert team.vhost.topology() == before, result
+    advice = re.search(r"accept the harm with (--ignore .*)", result.stderr)
+    assert advice and f": {code} " in result.stderr, result
+    assert not dry or advice[0] in dry.stderr, dry
+    return shlex.split(advice[1])
+
+
+def deploy_anyway(team, files):
+    team.run("apply", write(team, files), "--ignore", "LQ003,LQ013,LQ022,LQ040,LQ044,LQ047")
+
+
+def their_policy(**definition):
+    return lambda test: test.set_policy(".*", definition)
+
+
+def their_exchange(test):
+    test.vhost.channel.exchange_declare("dlx", "fanout", durable=True)
+    test.vhost.channel.queue_declare("dead", durable=True)
+    test.vhost.channel.queue_bind("dead", "dlx")
+
+
+def their_entry(test):
+    Team(test, "ledger", "[broker]\nowner = ledger\n"
+         + jobs("ledger", exchange_name="billing", routing_key="paid")).run("apply")
+
+
+def their_record(test):
+    test.vhost.channel.exchange_declare("shop", "direct", durable=True)
+    test.vhost.channel.queue_declare("audit", durable=True)
+    test.vhost.channel.queue_bind("audit", "shop", "jobs")
+
+
+def their_overflow(test):
+    test.set_policy(".*", {"overflow": "drop-head"})
+
+
+SUBSCRIBER = jobs("mail", exchange_name="mail") + section("mail", "billing", "paid")
+DEFINED_SUBSCRIBER = {"exchanges": [], "queues": [queue("mail")],
+                      "bindings": [binding("billing", "mail", "paid")]}
+TWINS = jobs() + jobs("twin", routing_key="jobs")
+
+# what the broker has, what the files have before and after, and the code
+NEW = {
+    "an auto-delete queue": (None, None, jobs(auto_delete="true"), "LQ013"),
+    "the first retry of an auto-delete queue": (
+        None, jobs(auto_delete="true", retry_attempts=0), jobs(auto_delete="true"), "LQ013"),
+    "a second entry with one key": (None, jobs(), TWINS, "LQ003"),
+    "a third entry with that key, listed first": (
+        None, TWINS, jobs("first", routing_key="jobs") + TWINS, "LQ003"),
+    "a section with the key of an entry": (
+        None, jobs() + jobs("mail", exchange_name="mail"),
+        jobs() + jobs("mail", exchange_name="mail") + section("mail", "shop", "jobs"), "LQ003"),
+    "a name with quotes": (None, None, jobs(exchange_name='"shop"'), "LQ044"),
+    "a second wildcard for a direct exchange": (
+        None, jobs() + section("jobs", "shop", "a.*"),
+        jobs() + section("jobs", "shop", "a.*, b.*"), "LQ044"),
+    "an entry under a policy with expires": (
+        their_policy(expires=3600000), None, jobs(), "LQ040"),
+    "a subscriber to the retries of another team": (their_entry, None, SUBSCRIBER, "LQ003"),
+    "a defined subscriber to them": (their_entry, None, DEFINED_SUBSCRIBER, "LQ003"),
+    "a missing dead-letter exchange": (None, None, lost("jobs"), "LQ047"),
+    "a second queue without it": (None, lost("jobs"), lost("jobs", "a b'c*"), "LQ047"),
+    "many queues without it": (None, None, lost(*(f"q{n}" for n in range(120))), "LQ047"),
+    "a second defined queue with the key of a retry": (
+        None, retrying(), retrying(queue("twin")), "LQ003"),
+    "a policy of the files with expires": (
+        None, retrying(), retrying(policies=[policy("tidy", "retry", expires=3600000)]), "LQ040"),
+    "a delay queue under a policy with expires": (
+        their_policy(expires=3600000), None, retrying(), "LQ040"),
+}
+NEW_BY_REPLACEMENT = {
+    "a queue that becomes auto-delete": (None, jobs(), jobs(auto_delete="true"), "LQ013"),
+    "a quorum queue under a policy with overflow": (
+        their_overflow, jobs(), "policies = no\n" + jobs(queue_type="quorum"), "LQ034"),
+    "a queue that gets a missing dead-letter exchange": (
+        None, definitions(queue("jobs")), lost("jobs"), "LQ047"),
+}
+
+# the same, for an error that the broker has before the edit
+OLD = {
+    "an auto-delete queue with a further delay": (
+        None, jobs(auto_delete="true"), jobs(auto_delete="true", retry_attempts=2), "LQ013"),
+    "one key of two entries beside a new entry": (None, TWINS, TWINS + jobs("new"), "LQ003"),
+    "one key of two entries with a further delay": (
+        None, TWINS, jobs(retry_attempts=2) + jobs("twin", routing_key="jobs"), "LQ003"),
+    "a wildcard beside a further key": (
+        None, jobs() + section("jobs", "shop", "a.*"),
+        jobs() + section("jobs", "shop", "a.*, b"), "LQ044"),
+    "a policy with expires and a further delay": (
+        their_policy(expires=3600000), jobs(), jobs(retry_attempts=2), "LQ040"),
+    "a subscriber with a further key": (
+        their_entry, SUBSCRIBER, SUBSCRIBER.replace("= paid", "= paid, due"), "LQ003"),
+    "a missing dead-letter exchange beside a new queue": (
+        None, lost("jobs"), definitions(*lost("jobs")["queues"], queue("new")), "LQ047"),
+}
+OLD_IN_REPLACEMENT = {
+    "a new limit under a policy with a TTL": (
+        lambda test: test.set_policy("^jobs$", {"message-ttl": 3600000}),
+        jobs(), jobs(limit=2000), "LQ040"),
+    "a new limit with quotes in a name": (
+        None, jobs(exchange_name='"shop"'), jobs(exchange_name='"shop"', limit=2000), "LQ044"),
+    "a new limit without a dead-letter exchange": (
+        None, lost("jobs"), lost("jobs", max_length=5), "LQ047"),
+    "a rename under a policy with expires": (
+        their_policy(expires=3600000), jobs(),
+        jobs("tasks", routing_key="jobs", renamed_from="jobs"), "LQ040"),
+}
+
+
+def prepare(test, row):
+    """Return a team that has deployed the first files, and the name of the edited file."""
+    setup, before, after, _ = row
+    team = Team(test)
+    if setup:
+        setup(test)
+    if before:
+        deploy_anyway(team, before)
+    return team, write(team, after)
+
+
+def refuses_until_ignored(test, command, name):
+    row = {**NEW, **NEW_BY_REPLACEMENT}[name]
+    team, file = prepare(test, row)
+    arguments = command_line(command, file)
+    result = team.run(*arguments, *refusal(team, arguments, row[3]))
+    assert row[3] not in result.stderr, result
+    # the next deployment needs no option, and still shows the error
+    result = team.run(*arguments)
+    assert re.search(f"warning: {row[3]} .*{KNOWN}", result.stderr), result
+
+
+def goes_on_with(test, command, name):
+    row = {**OLD, **OLD_IN_REPLACEMENT}[name]
+    team, file = prepare(test, row)
+    before = test.vhost.topology()
+    result = team.run(*command_line(command, file))
+    assert KNOWN in " ".join((result.stdout + result.stderr).split()), result
+    assert test.vhost.topology() != before, result
+
+
+def the_advised_option_accepts_no_other_queue(test):
+    team = Team(test, text=jobs(auto_delete="true"))
+    options = refusal(team, ["apply"], "LQ013")
+    team.file.write_text(jobs(auto_delete="true") + jobs("other", auto_delete="true"))
+    assert refusal(team, ["apply", *options], "LQ013") == ["--ignore", "LQ013:other"]
+
+
+def a_comment_accepts(test, command):
+    their_entry(test)
+    team = Team(test, text="# lilyq:ignore LQ003 the handler skips copies\n" + SUBSCRIBER)
+    result = team.run(*command_line(command, "lilyq.ini"))
+    assert "LQ003" not in result.stderr, result
+
+
+def a_subscriber_deploys_once_the_other_team_has_its_own_exchange(test):
+    their_entry(test)
+    team = Team(test, text=OWNER + SUBSCRIBER)
+    result = team.run("apply", status=REFUSED)
+    assert "'ledger'" in result.stderr and "the other team must" in result.stderr, result
+    (test.file.parent / "ledger" / "lilyq.ini").write_text(
+        "[broker]\nowner = ledger\n[exchange:billing]\ntype = direct\n"
+        + jobs("ledger", exchange_name="ledger") + section("ledger", "billing", "paid"))
+    ledger = Team(test, "other")
+    ledger.run("sync", "--yes", "../ledger/lilyq.ini")
+    team.run("apply")
+    test.fill(range(3), "billing", "paid")
+    test.fill([3], "ledger.retry.v2", "ledger.retry.1000ms")
+    broker.wait_until(lambda: test.vhost.ready("ledger") == 4, "the retry has returned")
+    assert test.take("mail") == [0, 1, 2]
+
+
+def a_dead_letter_exchange_of_the_broker_is_no_error(test, command):
+    their_exchange(test)
+    team = Team(test)
+    result = team.run(*command_line(command, write(team, lost("jobs"))))
+    assert "LQ047" not in result.stderr, result
+
+
+def a_plain_queue_that_gets_the_retries_is_a_warning(test):
+    their_record(test)
+    result = Team(test, text=jobs()).run("apply")
+    assert re.search("warning: each retry .* queue 'jobs' and 'audit'", result.stderr), result
+
+
+def only_the_chosen_entries_count(test):
+    team = Team(test, text=jobs() + jobs("other", auto_delete="true"))
+    team.run("apply", "--only", "jobs")
+    refusal(team, ["apply", "--only", "other"], "LQ013")
+
+
+def without_the_api(test, name):
+    row = NEW[name]
+    team, file = prepare(test, row)
+    team.has_api = False
+    team.run("apply", file, *refusal(team, ["apply", file], row[3]))
+    assert KNOWN in team.run("apply", file).stderr
+
+
+def without_a_preflight_every_error_is_new(test):
+    team = Team(test, text=jobs(auto_delete="true"))
+    team.has_api = False
+    for _ in range(2):
+        team.run("apply", "--no-preflight", *refusal(team, ["apply", "--no-preflight"], "LQ013"))
+
+
+def saved_steps_keep_the_option(test):
+    team = Team(test, text=jobs(auto_delete="true"))
+    result = team.run("sync", "-n", "-o", "json", "--ignore", "LQ013:jobs", "--ignore", "LQ003",
+                      status=DRIFT)
+    (team.directory / "steps.json").write_text(result.stdout)
+    team.run("sync", "--steps", "steps.json")
+    assert "jobs" in test.vhost.topology().queues
+
+
+def an_operator_policy_of_a_whole_file_counts(test, command):
+    team = Team(test)
+    files = retrying()
+    files = {key: [{**item, "vhost": test.vhost.name} for item in items]
+             for key, items in files.items()}
+    files["parameters"] = [{
+        "vhost": test.vhost.name, "component": "operator_policy", "name": "tidy",
+        "value": {"pattern": "retry", "apply-to": "queues", "priority": 0,
+                  "definition": {"expires": 3600000}}}]
+    (team.directory / "all.json").write_text(json.dumps(files))
+    arguments = [*command_line(command, "all.json"), "--whole-file"]
+    team.run(*arguments, *refusal(team, arguments, "LQ040"))
+    assert KNOWN in team.run(*arguments).stderr
+
+
+CASES = [
+    *((refuses_until_ignored, command, name) for name in NEW for command in ("apply", "sync")),
+    *((refuses_until_ignored, command, name)
+      for name in NEW_BY_REPLACEMENT for command in ("migrate", "sync")),
+    *((goes_on_with, command, name) for name in OLD for command in ("apply", "sync")),
+    *((goes_on_with, command, name)
+      for name in OLD_IN_REPLACEMENT for command in ("migrate", "sync")),
+    (the_advised_option_accepts_no_other_queue,),
+    *((a_comment_accepts, command) for command in ("apply", "sync", "migrate")),
+    (a_subscriber_deploys_once_the_other_team_has_its_own_exchange,),
+    *((a_dead_letter_exchange_of_the_broker_is_no_error, command) for command in ("apply", "sync")),
+    (a_plain_queue_that_gets_the_retries_is_a_warning,),
+    (only_the_chosen_entries_count,),
+    *((without_the_api, name) for name in (
+        "the first retry of an auto-delete queue", "a second entry with one key",
+        "a name with quotes", "a second queue without it")),
+    (without_a_preflight_every_error_is_new,),
+    (saved_steps_keep_the_option,),
+    *((an_operator_policy_of_a_whole_file_counts, command) for command in ("apply", "sync")),
+]
+
+if __name__ == "__main__":
+    sys.exit(run_cases(CASES, at_once=4))
