@@ -133,6 +133,8 @@ static enum lq_status plan_exchange(struct lq_exchange_changes *changes,
         lq_live_exchange(live, planned->name);
     const char *const obstacle =
         old ? lq_exchange_obstacle(policies, planned, arena) : NULL;
+    const char *const refusal =
+        lq_exchange_type_refusal(changes->input->plan, live, planned);
     struct lq_exchange_change *const change = lq_alloc(arena, sizeof(*change));
 
     if (!change) {
@@ -159,7 +161,12 @@ static enum lq_status plan_exchange(struct lq_exchange_changes *changes,
         return LQ_NOMEM;
     }
     lq_array_add(&changes->items, &change, arena);
-    add_steps(change, change->why && !obstacle, live, out);
+    add_steps(change, change->why && !obstacle && !refusal, live, out);
+    if (change->why && refusal) {
+        lq_error(changes->session->diags, planned->place,
+                 "exchange '%s': %s; %s", planned->name, change->why, refusal);
+        return LQ_OK;
+    }
     if (change->why && obstacle) {
         lq_error(changes->session->diags, planned->place,
                  "exchange '%s': %s; lilyq cannot replace it, as it %s: "

@@ -186,10 +186,15 @@ static void advise_on_exchange(const struct lq_topology *plan,
         planned && lq_live_exchange(policies->live, planned->name)
             ? lq_exchange_obstacle(policies, planned, arena)
             : NULL;
+    const char *const refusal =
+        planned ? lq_exchange_type_refusal(plan, policies->live, planned)
+                : NULL;
 
-    finding->by_name = !obstacle;
-    finding->irreplaceable = obstacle != NULL;
-    if (obstacle && lq_finding_remedy(finding->code) == LQ_REMEDY_NONE) {
+    finding->irreplaceable = obstacle || refusal;
+    finding->by_name = !finding->irreplaceable;
+    if (refusal) {
+        finding->advice = refusal;
+    } else if (obstacle && lq_finding_remedy(finding->code) == LQ_REMEDY_NONE) {
         finding->advice = lq_format(
             arena,
             "an exchange cannot be changed in place, and this one cannot be "

@@ -1,7 +1,9 @@
 #include "core/policy/exchange.h"
 
+#include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/model/names.h"
+#include "core/state/owners.h"
 
 bool lq_exchange_is_federated(const struct lq_policies *policies,
                               const char *exchange)
@@ -41,4 +43,38 @@ const char *lq_exchange_obstacle(const struct lq_policies *policies,
                ? "needs a backup exchange '" LQ_BACKUP_PREFIX
                  "*', which a policy would federate"
                : NULL;
+}
+
+const char *lq_exchange_type_refusal(const struct lq_topology *plan,
+                                     const struct lq_live *live,
+                                     const struct lq_exchange *planned)
+{
+    struct lq_arena *const arena = live->arena;
+    const char *const name = planned->name;
+    const struct lq_live_exchange *const old = lq_live_exchange(live, name);
+
+    /* a replacement that has begun must be finished */
+    if (!old || lq_str_equal_or_null(old->type, lq_exchange_type(planned)) ||
+        lq_live_exchange(live, lq_backup_name(name, arena))) {
+        return NULL;
+    }
+    const char *const other = lq_other_owner(
+        live, plan->owner, lq_line_of(LQ_LINE_EXCHANGE, name, arena));
+
+    return other ? lq_format(arena,
+                             "owner '%s' lists this exchange, and another type "
+                             "would change what "
+                             "its bindings match: %s; if both owners want the "
+                             "new type, that owner "
+                             "first syncs a file that binds to the exchange "
+                             "without defining it",
+                             lq_shown(arena, other),
+                             planned->logical
+                                 ? "give the entry an exchange of its own, and "
+                                   "bind its queue to "
+                                   "this one in [bindings:NAME]"
+                                 : "keep the type, or only bind to the "
+                                   "exchange, in [bindings:NAME] "
+                                   "or the \"bindings\" of a definitions file")
+                 : NULL;
 }

@@ -17,4 +17,12 @@ const char *lq_exchange_obstacle(const struct lq_policies *policies,
                                  const struct lq_exchange *planned,
                                  struct lq_arena *arena);
 
+/*
+ * Why the owner of `plan`, or a run without one, may not give a live exchange
+ * the type of `planned`, and what to do instead; printable. NULL if it may.
+ */
+const char *lq_exchange_type_refusal(const struct lq_topology *plan,
+                                     const struct lq_live *live,
+                                     const struct lq_exchange *planned);
+
 #endif
