@@ -220,6 +220,7 @@ static const char *aftermath(const struct invocation *invocation)
 static enum exit_code report_drift(struct invocation *invocation)
 {
     const size_t retiring = info_count(invocation, LILYQ_INFO_RETIRING_COUNT);
+    const size_t buckets = info_count(invocation, LILYQ_INFO_POSTPONED_COUNT);
     int64_t drift = -1;
 
     (void)lilyq_get_info_number(invocation->run, LILYQ_INFO_DRIFT_COUNT,
@@ -227,8 +228,14 @@ static enum exit_code report_drift(struct invocation *invocation)
     if (info_text(invocation, LILYQ_INFO_OWNER) && retiring == 0) {
         remedy_report_retired(invocation, true);
     }
+    if (buckets > 0 && drift >= 0) {
+        report_warning(invocation,
+                       "left %s to the next sync: run it once all consumers "
+                       "have the new delays",
+                       lq_counted(invocation->arena, buckets, "former bucket"));
+    }
     if (drift <= 0 && retiring == 0) {
-        if (drift == 0) {
+        if (drift == 0 && buckets == 0) {
             report_note(invocation, "in sync%s",
                         option_named(invocation, "only")
                             ? ", in what '--only' chooses"

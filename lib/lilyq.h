@@ -428,6 +428,11 @@ enum lilyq_info {
     LILYQ_INFO_ADDED_OBJECTS,
     /* Number: the planned bindings that the last diff could not compare. */
     LILYQ_INFO_UNSEEN_BINDING_COUNT,
+    /*
+     * Number: the former buckets that the last sync leaves to the next, since
+     * it adds buckets for a queue with consumers. They are not in its drift.
+     */
+    LILYQ_INFO_POSTPONED_COUNT,
 };
 
 /* A command of the program that ends drift. The run owns it. */

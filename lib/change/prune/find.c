@@ -1,5 +1,6 @@
 #include "change/prune/find.h"
 
+#include "change/prune/buckets.h"
 #include "change/prune/renamed.h"
 #include "change/prune/retire.h"
 #include "change/prune/unwanted.h"
@@ -170,6 +171,9 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
             .accepting = about->accepting,
             .agreed = find_agreed(about, &all)},
         &all);
+    if (status == LQ_OK && about->postponed) {
+        lq_postpone_buckets(about, &all);
+    }
     *files = (struct lq_diff){.findings.item_size = sizeof(struct lq_finding)};
     *entries = *files;
     for (size_t i = 0; status == LQ_OK && i < all.findings.count; ++i) {

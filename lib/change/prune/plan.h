@@ -43,6 +43,9 @@ struct lq_prune_case {
     /* Gets the deletions that wait for a retired queue or another owner, each
        with its `why` and `messages`; or NULL. They are no drift. */
     struct lq_steps *retained;
+    /* Gets the deletions that wait for the next sync, as prune/buckets.h says;
+       NULL: none waits. It needs `original`. */
+    struct lq_steps *postponed;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
     /* Set of the lq_route_id() of the bindings that the run creates. */
     struct lq_map moved;

@@ -1,6 +1,7 @@
 #include "change/prune/vhost.h"
 
 #include "change/apply/policy_guard.h"
+#include "change/prune/buckets.h"
 #include "change/prune/deletions.h"
 #include "change/prune/find.h"
 #include "change/prune/links.h"
@@ -347,6 +348,21 @@ static enum lq_status check_right(struct lq_session *session,
     return status;
 }
 
+/* The statistics would miss a consumer that has just come, or just gone. */
+static enum lq_status count_consumers(struct lq_session *session,
+                                      const struct lq_prune_case *about)
+{
+    const struct lq_array names = lq_entries_with_new_buckets(about);
+    struct lq_map listed = {.arena = session->diags->arena};
+    struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
+
+    for (size_t i = 0; i < names.count; ++i) {
+        list_queue(about->live, lq_array_pointer(&names, i), &listed, &queues);
+    }
+    return queues.count > 0 ? count_messages(session, &queues, &about->fed)
+                            : LQ_OK;
+}
+
 /* Plans once to know which queues matter, and once more with their figures. */
 enum lq_status lq_prune_vhost_plan(struct lq_session *session,
                                    struct lq_prune_case *about,
@@ -356,13 +372,14 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
     struct lq_cluster cluster;
     struct lq_map listed = {.arena = session->diags->arena};
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
-    enum lq_status status =
-        about->plan->entries || about->retire || about->plan->owner ||
-                lq_has_removals(about->plan) || about->prunes_entries ||
-                about->fed.count > 0
-            ? lq_prune_count(session, about)
-            : LQ_OK;
+    enum lq_status status = count_consumers(session, about);
 
+    if (status == LQ_OK &&
+        (about->plan->entries || about->retire || about->plan->owner ||
+         lq_has_removals(about->plan) || about->prunes_entries ||
+         about->fed.count > 0)) {
+        status = lq_prune_count(session, about);
+    }
     if (status != LQ_OK) {
         return status;
     }

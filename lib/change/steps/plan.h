@@ -73,6 +73,7 @@ struct lq_change_plan {
        a queue stands that an earlier run has retired. A review omits them. */
     struct lq_map implied;
     size_t staying_count;    /* LILYQ_INFO_STAYING_COUNT */
+    size_t postponed_count;  /* LILYQ_INFO_POSTPONED_COUNT */
     struct lq_array skipped; /* for Markdown: see lq_session_skipped() */
     /* What became of it. */
     struct lilyq_steps_report report;

@@ -19,19 +19,29 @@ static enum lq_publishes publishes_on(const json_t *channel)
                : LQ_PUBLISHES_UNCONFIRMED;
 }
 
+/* Without rates, a channel or queue that is in use looks like any other. */
+static enum lq_status find_rates(struct lq_session *session, bool *has_rates)
+{
+    json_t *overview = NULL;
+    const enum lq_status status = lq_management_json(
+        session->management, "overview?columns=rates_mode,disable_stats",
+        LQ_JSON_IF_ANY, &overview);
+
+    *has_rates = (lq_json_text_is(overview, "rates_mode", "basic") ||
+                  lq_json_text_is(overview, "rates_mode", "detailed")) &&
+                 !json_is_true(json_object_get(overview, "disable_stats"));
+    return status;
+}
+
 enum lq_status lq_closings_find_publishers(struct lq_session *session,
                                            const struct lq_consumers *consumers)
 {
     struct lq_arena *const arena = session->diags->arena;
-    json_t *overview = NULL;
     json_t *channels = NULL;
-    enum lq_status status =
-        lq_management_json(session->management, "overview?columns=rates_mode",
-                           LQ_JSON_IF_ANY, &overview);
+    bool has_rates = false;
+    enum lq_status status = find_rates(session, &has_rates);
 
-    /* with the mode "none", a channel that publishes looks like any other */
-    if (lq_json_text_is(overview, "rates_mode", "basic") ||
-        lq_json_text_is(overview, "rates_mode", "detailed")) {
+    if (has_rates) {
         /* any range avoids the cache, but one for rates delays the totals */
         status = lq_management_json(
             session->management,
@@ -111,5 +121,99 @@ enum lq_status lq_mark_only_routed(struct lq_session *session,
                 published > 0 && published >= queue->messages;
         }
     }
+    return status;
+}
+
+enum lq_status lq_queue_history(struct lq_session *session, const char *queue,
+                                json_t **out)
+{
+    struct lq_arena *const arena = session->diags->arena;
+
+    return lq_management_json(
+        session->management,
+        lq_format(arena, "queues/%s/%s?msg_rates_age=30&msg_rates_incr=5",
+                  lq_url_encode(arena, session->client->vhost),
+                  lq_url_encode(arena, queue)),
+        LQ_JSON_IF_ANY, out);
+}
+
+bool lq_counter_is_recent(const json_t *latest, const json_t *history,
+                          const char *counter, struct lq_arena *arena)
+{
+    double average = 0;
+
+    (void)json_unpack(json_object_get(history, "message_stats"), "{s{sF}}",
+                      lq_format(arena, "%s_details", counter), "avg_rate",
+                      &average);
+    return average > 0 || lq_message_total(latest, counter) >
+                              lq_message_total(history, counter);
+}
+
+/* Indexes the queues or exchanges, with one counter. */
+static enum lq_status read_totals(struct lq_session *session, const char *kind,
+                                  const char *counter, struct lq_map *out,
+                                  bool *is_known)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    json_t *list = NULL;
+    /* any range avoids the cache */
+    const enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(
+            arena,
+            "%s/%s?lengths_age=5&lengths_incr=5&columns=name,message_stats.%s",
+            kind, lq_url_encode(arena, session->client->vhost), counter),
+        LQ_JSON_IF_ANY, &list);
+
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const item = json_array_get(list, i);
+
+        lq_map_keep(out, lq_json_get_text(item, "name", ""), item);
+    }
+    *is_known = json_is_array(list);
+    return status;
+}
+
+enum lq_status lq_publishes_read(struct lq_session *session,
+                                 struct lq_publishes_seen *out)
+{
+    enum lq_status status = find_rates(session, &out->is_known);
+
+    out->queues = out->exchanges =
+        (struct lq_map){.arena = session->diags->arena};
+    if (out->is_known) {
+        status = read_totals(session, "queues", "publish", &out->queues,
+                             &out->is_known);
+    }
+    return out->is_known ? read_totals(session, "exchanges", "publish_in",
+                                       &out->exchanges, &out->is_known)
+                         : status;
+}
+
+uint64_t lq_queue_publishes(const struct lq_publishes_seen *seen,
+                            const char *queue)
+{
+    return lq_message_total(lq_map_get(&seen->queues, queue), "publish");
+}
+
+uint64_t lq_exchange_publishes(const struct lq_publishes_seen *seen,
+                               const char *exchange)
+{
+    return lq_message_total(lq_map_get(&seen->exchanges, exchange),
+                            "publish_in");
+}
+
+enum lq_status lq_queue_got_publishes(struct lq_session *session,
+                                      const struct lq_publishes_seen *seen,
+                                      const char *queue, bool *out)
+{
+    json_t *history = NULL;
+    const enum lq_status status =
+        lq_queue_publishes(seen, queue) > 0
+            ? lq_queue_history(session, queue, &history)
+            : LQ_OK;
+
+    *out = lq_counter_is_recent(lq_map_get(&seen->queues, queue), history,
+                                "publish", session->diags->arena);
     return status;
 }

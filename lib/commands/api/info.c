@@ -173,6 +173,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
                       run->steps.claims.counts[LQ_CLAIM_ADOPT]);
     case LILYQ_INFO_STAYING_COUNT:
         return number(run->steps.command, run->steps.staying_count);
+    case LILYQ_INFO_POSTPONED_COUNT:
+        return number(run->steps.command, run->steps.postponed_count);
     case LILYQ_INFO_OWNERS:
         return text(run->compared ? run->drift.owners : NULL);
     case LILYQ_INFO_DELETED:

@@ -445,7 +445,8 @@ static const char *order_for_bucket(const struct adviser *it, const char *name)
                "buckets exist: see 'Other retry delays' in lilyq-apply(1)";
     }
     return "first add the new buckets with apply, then restart the consumers "
-           "with the new delays, and then sync";
+           "with the new delays, and then sync; while the queue has "
+           "consumers, a sync that adds buckets leaves this one to the next";
 }
 
 /* The advice on a leftover that the command is to delete or retire. */

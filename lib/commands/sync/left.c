@@ -292,6 +292,24 @@ static void list_retained(struct lq_steps_run *run,
     }
 }
 
+/* Lists the former buckets that wait for the next sync, and their routes. */
+static void list_postponed(struct lq_steps_run *run,
+                           const struct lq_steps *postponed)
+{
+    struct lq_arena *const arena = run->diags->arena;
+
+    for (size_t i = 0; i < postponed->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(postponed, i);
+        struct lq_change *const change = lq_changes_keep(
+            &run->plan.changes, step,
+            lq_format(arena, "do not %s", lq_step_text(step, arena)));
+
+        if (change) {
+            change->retained = step;
+        }
+    }
+}
+
 /* Says which retired queues among `staying` lose their messages, and when. */
 static void list_lapses(struct lq_steps_run *run,
                         const struct lq_steps *staying)
@@ -373,6 +391,7 @@ void lq_run_list_left(struct lq_steps_run *run)
         list_lapses(run, kept);
         list_lapses(run, &lq_part_at(run, i)->retained);
         list_retained(run, lq_part_at(run, i));
+        list_postponed(run, &lq_part_at(run, i)->postponed);
         run->plan.staying_count += lq_part_at(run, i)->retained.items.count +
                                    (run->wanted.owner ? kept->items.count : 0);
         for (size_t k = 0; k < kept->items.count; ++k) {

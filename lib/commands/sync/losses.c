@@ -210,7 +210,7 @@ static enum lq_status check_vhost(struct vhost_check *check,
         lq_flows_describe(&check->migration->migration->flows, &check->change,
                           &run->consent);
     }
-    const enum lq_status status = lq_change_guard(
+    enum lq_status status = lq_change_guard(
         session, &check->change, run->migrate && !run->options->dry_run,
         &run->consent, &losses);
 
@@ -218,7 +218,8 @@ static enum lq_status check_vhost(struct vhost_check *check,
         list_later_losses(check, &losses);
         lq_warn_neighbour_limits(&check->change, run->diags);
         lq_warn_late_ttls(&check->change, run->diags);
-        lq_run_list_unbound(run, check->vhost, &check->steps, &check->change);
+        status = lq_run_check_unbound(run, session, check->vhost, &check->steps,
+                                      &check->change);
     }
     return status;
 }

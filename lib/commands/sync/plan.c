@@ -3,6 +3,7 @@
 #include "commands/sync/run.h"
 
 #include "broker/read/status.h"
+#include "change/prune/buckets.h"
 #include "change/prune/choose.h"
 #include "change/prune/deletions.h"
 #include "change/prune/records.h"
@@ -66,6 +67,11 @@ enum lq_status lq_run_compare(const struct lq_steps_run *run)
     /* the planners give the warnings that matter here */
     if (status == LQ_OK) {
         lq_diags_rewind(run->diags, &before);
+    }
+    for (size_t i = 0; status == LQ_OK && i < run->parts.count; ++i) {
+        lq_diff_remove_postponed(&run->drift->diff,
+                                 &lq_part_at(run, i)->postponed,
+                                 run->diags->arena);
     }
     return status;
 }
@@ -191,6 +197,7 @@ static bool is_tidy(struct lq_prune_case about, struct lq_arena *arena)
     about.kept = NULL;
     about.quiet = false;
     about.retained = &retained;
+    about.postponed = NULL;
     return lq_prune(&about, &unheard, &steps) == LQ_NOMEM ||
            steps.items.count + unheard.items.count + retained.items.count == 0;
 }
@@ -317,8 +324,8 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
     enum lq_status status = LQ_OK;
 
     lq_array_init(&part->steps.items, sizeof(struct lq_step));
-    part->kept = part->retained = part->binds = part->last_policies =
-        part->steps;
+    part->kept = part->retained = part->postponed = part->binds =
+        part->last_policies = part->steps;
     if (!part->vhost.all) {
         status = lq_prune_records_plan(&run->survey, run->plan.against,
                                        &part->about, earlier, &part->steps);
@@ -500,6 +507,7 @@ static enum lq_status add_deletions(struct lq_steps_run *run,
     part->about.reviewed = run->saved ? &run->saved->changes : NULL;
     part->about.kept = &part->kept;
     part->about.retained = &part->retained;
+    part->about.postponed = run->apply ? &part->postponed : NULL;
     part->about.owns_vhost &= !pair->has_left;
     if (run->apply && vhost->all && lq_run_reading(run, vhost)) {
         part->about.moved =

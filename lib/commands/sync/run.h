@@ -31,9 +31,10 @@ struct lq_run_part {
     /* Of deletions. */
     struct lq_prune_case about;
     struct lq_queue_graph
-        former;               /* for `about`, if no migration has that graph */
-    struct lq_steps kept;     /* as in `about` */
-    struct lq_steps retained; /* the same */
+        former;                /* for `about`, if no migration has that graph */
+    struct lq_steps kept;      /* as in `about` */
+    struct lq_steps retained;  /* the same */
+    struct lq_steps postponed; /* the same */
     struct lq_steps binds; /* its share of the `held` steps, which come first */
 };
 
@@ -174,10 +175,14 @@ void lq_run_add_risk(struct lq_steps_run *run, const char *vhost,
                      const char *code, const char *text,
                      struct lq_review_brief brief);
 
-/* unbound.c: adds the risks of the unbinds among the steps of one vhost. */
-void lq_run_list_unbound(struct lq_steps_run *run, const char *vhost,
-                         const struct lq_steps *steps,
-                         const struct lq_vhost_change *change);
+/*
+ * unbound.c: adds the risks of the unbinds among the steps of one vhost, and an
+ * error for each key in use. Returns as a session does.
+ */
+enum lq_status
+lq_run_check_unbound(struct lq_steps_run *run, struct lq_session *session,
+                     const char *vhost, const struct lq_steps *steps,
+                     const struct lq_vhost_change *change) LQ_CHECK;
 
 /*
  * losses.c: sets `refused` if steps lose messages that the user has not agreed

@@ -586,6 +586,10 @@ enum lq_status lq_run_end(struct lq_steps_run *run, enum lq_status status)
         struct lq_run_part *const part = lq_part_at(run, i);
 
         lq_session_close(&part->session);
+        for (size_t k = 0; k < part->postponed.items.count; ++k) {
+            plan->postponed_count +=
+                lq_step_at(&part->postponed, k)->kind == LQ_STEP_DELETE_QUEUE;
+        }
         if (part->migration && report->ending == LILYQ_STEPS_PARTLY) {
             run->diags->vhost = part->vhost.name;
             lq_outcomes_report(part->migration, run->diags);

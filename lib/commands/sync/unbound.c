@@ -2,6 +2,7 @@
 #include "commands/sync/run.h"
 
 #include "change/steps/replaced.h"
+#include "commands/sync/arrivals.h"
 #include "compare/findings/unplanned.h"
 #include "core/base/text.h"
 #include "core/state/planned.h"
@@ -39,8 +40,9 @@ struct unbinding {
     const struct lq_binding *binding;
     const struct lq_queue_graph *before;
     const struct lq_queue_graph *after;
-    struct lq_map new_keys;   /* a key that the run binds, by ends_of() */
-    struct lq_map new_routes; /* set of the lq_route_id() of new bindings */
+    struct lq_map new_keys; /* a key that the run binds, by ends_of() */
+    struct lq_new_bindings added;
+    struct lq_map refused; /* set of the queues with a key in use */
 };
 
 static const char *ends_of(const struct lq_binding *binding,
@@ -63,7 +65,7 @@ static bool changes_key(const struct unbinding *it)
         key = entry->routing_key;
     }
     return key && !lq_str_equal(key, old->routing_key) &&
-           !lq_map_get(&it->new_routes, lq_route_id(*old, NULL, it->arena));
+           !lq_map_get(&it->added.routes, lq_route_id(*old, NULL, it->arena));
 }
 
 /* Words the `outcome` for some keys; `will`: whether they may still arrive. */
@@ -208,7 +210,7 @@ static void warn_of_unbinding(const struct unbinding *it, bool prunes)
     /* nobody publishes to the DLQ of an entry */
     const bool is_dlq = !lq_str_equal(lq_name_entry(name, it->arena), name);
 
-    if (is_dlq && it->run->wanted.owner) {
+    if ((is_dlq && it->run->wanted.owner) || lq_map_get(&it->refused, name)) {
         return;
     }
     const bool is_dropped = warn_if_dropped(it, keys);
@@ -230,9 +232,45 @@ static void warn_of_unbinding(const struct unbinding *it, bool prunes)
     }
 }
 
-void lq_run_list_unbound(struct lq_steps_run *run, const char *vhost,
-                         const struct lq_steps *steps,
-                         const struct lq_vhost_change *change)
+/* Fills in `new_keys` and `added`. */
+static void note_new_bindings(struct unbinding *it,
+                              const struct lq_steps *steps)
+{
+    struct lq_arena *const arena = it->arena;
+    struct lq_binding_index bound = {it->before->live, {.arena = arena}};
+    struct lq_map listed = {.arena = arena};
+
+    it->new_keys = it->added.routes = listed;
+    lq_array_init(&it->added.queues, sizeof(const char *));
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (step->kind != LQ_STEP_BIND || lq_is_temporary(step->name)) {
+            continue;
+        }
+        struct lq_binding former = *step->binding;
+
+        /* a replacement or rename also binds its queue's present keys */
+        former.destination = lq_step_renames(step) ? step->partner : step->name;
+        if (lq_binding_index_has(&bound, &former) != LQ_LIVE_NO) {
+            continue;
+        }
+        lq_map_keep(&it->new_keys, ends_of(step->binding, arena),
+                    former.routing_key);
+        lq_map_keep(&it->added.routes, lq_route_id(former, NULL, arena), step);
+        if (!former.to_exchange &&
+            lq_str_equal(lq_name_entry(step->name, arena), step->name) &&
+            lq_map_keep(&listed, step->name, step) == step) {
+            lq_array_add(&it->added.queues, &step->name, arena);
+        }
+    }
+}
+
+enum lq_status lq_run_check_unbound(struct lq_steps_run *run,
+                                    struct lq_session *session,
+                                    const char *vhost,
+                                    const struct lq_steps *steps,
+                                    const struct lq_vhost_change *change)
 {
     struct lq_arena *const arena = change->arena;
     const struct lq_queue_graph *const states = change->states.items;
@@ -242,33 +280,23 @@ void lq_run_list_unbound(struct lq_steps_run *run, const char *vhost,
                            .change = change,
                            .before = states,
                            .after = &states[change->states.count - 1],
-                           .new_keys.arena = arena,
-                           .new_routes.arena = arena};
-    struct lq_binding_index bound = {states->live, {.arena = arena}};
+                           .refused.arena = arena};
+    enum lq_status status = LQ_OK;
 
+    note_new_bindings(&it, steps);
+    if (run->apply && !run->migrate->publishers_stopped &&
+        !run->has_checked_losses) {
+        status = lq_refuse_keys_in_use(session, change, &it.added, &it.refused);
+    }
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
 
         it.binding = step->binding;
-        /* the binds of a run come before its deletions */
-        if (step->kind == LQ_STEP_BIND) {
-            struct lq_binding former = *it.binding;
-
-            /* a replacement or rename also binds its queue's present keys */
-            former.destination =
-                lq_step_renames(step) ? step->partner : step->name;
-            if (lq_binding_index_has(&bound, &former) == LQ_LIVE_NO &&
-                !lq_is_temporary(step->name)) {
-                lq_map_keep(&it.new_keys, ends_of(it.binding, arena),
-                            former.routing_key);
-                lq_map_keep(&it.new_routes, lq_route_id(former, NULL, arena),
-                            step);
-            }
-        }
         /* the deletion of an exchange, or of a bucket, has a risk of its own */
         if (step->kind == LQ_STEP_UNBIND && step->role != LQ_ROLE_RETRY &&
             lq_live_exchange(it.after->live, it.binding->source)) {
             warn_of_unbinding(&it, step->prunes);
         }
     }
+    return status;
 }

@@ -1,0 +1,289 @@
+"""Former buckets with consumers, keys in use, and another owner's exchange. Prints TAP."""
+
+import contextlib
+import itertools
+import json
+import threading
+
+from harness import broker, relay
+from harness.fixture import entry, publish, run_cases
+from harness.migrations import binding, bindings_of, definitions, queue
+
+from owner_cases import deploy, lilyq, listed, queues, take, words
+from preview_cases import Lagging
+from sections_cases import bindings, exchange
+from sync_cases import save
+
+FORMER, NEW = "jobs.retry.v2.300ms", "jobs.retry.v2.700ms"
+LEFT = "left 1 former bucket to the next sync"
+# With these, a new key or exchange does not replace the main queue.
+FIXED = {"dead_letter_exchange": "dead", "dead_letter_routing_key": "jobs"}
+
+
+def delayed(millis, **keys):
+    return entry(**{"retry_attempts": 1, "retry_backoff_millis": millis, **keys})
+
+
+def consume(test, name="jobs"):
+    """Return the channel of a new consumer, which holds what it gets."""
+    channel = test.vhost.connect()
+    channel.basic_consume(name, lambda *_: None)
+    return channel
+
+
+def stop(test, channel):
+    broker.disconnect(channel)
+    broker.wait_until(
+        lambda: not test.vhost.channel.queue_declare("jobs", passive=True).method.consumer_count,
+        "the consumer has gone")
+
+
+def retry_in(test, bucket, number):
+    """Send a retry by the route that a bucket has."""
+    (source, key, _), = bindings_of(test, bucket)
+    test.fill([number], source, key)
+
+
+def as_definitions(test, text):
+    save(test, "entries.ini", text)
+    return json.loads(test.lilyq.require("plan", "-o", "definitions", "entries.ini").stdout)
+
+
+DELAYS = {
+    "classic": ({}, {}),
+    "quorum": ({"queue_type": "quorum"}, {}),
+    "key": (FIXED, {"routing_key": "new"}),
+    "exchange": (FIXED, {"exchange_name": "sales"}),
+    "definitions": ({}, {}),
+}
+
+
+def leaves_former_buckets_to_the_next_sync(test, edit, owner, *options):
+    shared, changed = DELAYS[edit]
+    before, after = delayed(300, **shared), delayed(700, **shared, **changed)
+    if edit == "definitions":
+        before, after = as_definitions(test, before), as_definitions(test, after)
+    save(test, "old.ini", before)
+    deploy(test, before, owner=owner)
+    consumer = consume(test)
+    result = lilyq(test, after, "sync", "--yes", *options, owner=owner)
+    assert LEFT in words(result.stderr) and "in sync" not in result.stderr, result
+    assert "do not delete" in result.stdout + result.stderr, result
+    assert {FORMER, NEW} <= queues(test)
+    assert not owner or f"queue {FORMER}" in listed(test)
+    if edit == "quorum":
+        found = f"queues/{test.vhost.name}/{FORMER}"
+        broker.wait_until(lambda: broker.api("GET", found).get("policy"), "it has a policy")
+    retry_in(test, FORMER, 1)
+    lilyq(test, after, "diff", owner=owner, status=3)
+    stop(test, consumer)
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 1, "the retry has returned")
+    consumer = consume(test)
+    assert LEFT not in words(deploy(test, after, *options, owner=owner).stderr)
+    stop(test, consumer)
+    assert FORMER not in queues(test) and take(test, "jobs") == [1]
+
+
+def deletes_buckets_that_no_consumer_is_known_to_need(test, edit):
+    deploy(test, delayed(300) + entry("mail"))
+    after = delayed(300, retry_attempts=0) if edit == "fewer attempts" else delayed(700)
+    consumer = consume(test, "mail" if edit == "another queue" else "jobs")
+    if edit == "after apply":
+        lilyq(test, after + entry("mail"), "apply")
+    assert "in sync" in deploy(test, after + entry("mail")).stderr
+    assert FORMER not in queues(test) and consumer.is_open
+
+
+def unbinds_other_keys_beside_a_former_bucket(test):
+    deploy(test, delayed(300, **FIXED) + exchange("events") + bindings("events", "a, b"))
+    consumer = consume(test)
+    after = (delayed(700, routing_key="new", **FIXED) + entry("mail", routing_key="jobs")
+             + exchange("events") + bindings("events", "a"))
+    assert LEFT in words(lilyq(test, after, "sync", "--yes").stderr)
+    assert [key for _, key, _ in bindings_of(test)] == ["a", "new"] and consumer.is_open
+
+
+def saved_steps_leave_former_buckets(test, consumed):
+    deploy(test, delayed(300) + entry("mail"))
+    consumer = consume(test) if consumed == "in the review" else None
+    save(test, "steps.json", lilyq(test, delayed(700), "sync", "-n", "-o", "json", status=3).stdout)
+    if consumer:
+        stop(test, consumer)
+    else:
+        consumer = consume(test)
+    assert LEFT in words(lilyq(test, delayed(700), "sync", "--steps", "steps.json").stderr)
+    assert FORMER in queues(test) and "mail" not in queues(test)
+    deploy(test, delayed(700))
+    assert FORMER not in queues(test)
+
+
+@contextlib.contextmanager
+def publishing(test, source, key, name="jobs"):
+    """Publish until the end of a block that begins once the statistics show it."""
+    channel, sent, done = test.vhost.connect(), [], threading.Event()
+
+    def loop():
+        for number in itertools.count():
+            if done.wait(0.1):
+                return
+            publish(channel, number, source, key)
+            sent.append(number)
+
+    thread = threading.Thread(target=loop, daemon=True)
+    thread.start()
+    try:
+        await_arrivals(test, name, 1)
+        yield sent
+    finally:
+        done.set()
+        thread.join(broker.PATIENCE)
+
+
+def await_arrivals(test, name, count):
+    path = f"queues/{test.vhost.name}/{name}"
+    broker.wait_until(
+        lambda: broker.api("GET", path).get("message_stats", {}).get("publish", 0) >= count,
+        "the statistics show the messages")
+
+
+def subscribed(*keys):
+    return definitions(queue("jobs"), bindings=[binding("shop", "jobs", key) for key in keys])
+
+
+def section(keys):
+    return entry() + exchange("events") + bindings("events", keys)
+
+
+# The files before and after, and the exchange and key of the publisher.
+IN_USE = {
+    "entry": (entry(), entry(routing_key="new"), "shop", "jobs"),
+    "exchange": (entry(), entry(exchange_name="sales"), "shop", "jobs"),
+    "rename": (entry(), entry("work", renamed_from="jobs"), "shop", "jobs"),
+    "section": (section("a.*"), section("b.*"), "events", "a.paid"),
+    "definitions": (subscribed("a", "b"), subscribed("c"), "shop", "b"),
+}
+HARMLESS = {
+    "a wider pattern": (subscribed("a.paid"), subscribed("a.*"), "shop", "a.paid"),
+    "a binding stays": (subscribed("a", "b"), subscribed("a", "c"), "shop", "a"),
+    "a quiet section": (section("a.*"), section("b.*"), "shop", "jobs"),
+    "the default exchange": (subscribed("a"), subscribed("b"), "", "jobs"),
+    "a key moves": (entry(**FIXED), entry(routing_key="new", **FIXED)
+                    + entry("mail", routing_key="jobs"), "shop", "jobs"),
+}
+
+
+def refuses_to_replace_a_key_in_use(test, edit, *options):
+    before, after, *route = IN_USE[edit]
+    deploy(test, before)
+    with publishing(test, *route) as sent:
+        topology = test.vhost.topology()
+        said = words(deploy(test, after, *options, status=4).stderr)
+        assert "messages arrive in queue 'jobs'" in said and "run 'lilyq migrate'" in said, said
+        assert test.vhost.topology() == topology
+        lilyq(test, after, "migrate")
+    deploy(test, after)
+    assert set(take(test, "work" if edit == "rename" else "jobs")) == set(sent)
+
+
+def replaces_a_key_that_loses_nothing(test, edit):
+    before, after, *route = HARMLESS[edit]
+    deploy(test, before)
+    with publishing(test, *route) as sent:
+        deploy(test, after)
+    assert {number for name in queues(test) for number in take(test, name)} == set(sent)
+
+
+def replaces_a_key_whose_publishers_have_stopped(test):
+    deploy(test, entry())
+    test.fill(range(5))
+    await_arrivals(test, "jobs", 5)
+    deploy(test, entry(routing_key="new"))
+    assert take(test, "jobs") == [*range(5)]
+
+
+def takes_the_word_that_publishers_have_stopped(test):
+    deploy(test, subscribed("a"))
+    with publishing(test, "shop", "a"):
+        lilyq(test, subscribed("b"), "sync", "-n", status=4)
+        lilyq(test, subscribed("b"), "sync", "-n", "--publishers-stopped", status=3)
+    deploy(test, subscribed("b"), "--publishers-stopped")
+
+
+def refuses_a_new_key_without_rates(test, *way):
+    deploy(test, subscribed("a"))
+    with relay.Relay(broker.setting("API_PORT"), Lagging, [], (b"=rates_mode", b"=node")) as api:
+        test.lilyq.ports["API_PORT"] = api.port
+        assert "no message rates" in words(deploy(test, subscribed("b"), status=4).stderr)
+        lilyq(test, subscribed("b"), *way)
+        deploy(test, subscribed("b"))
+    assert [key for _, key, _ in bindings_of(test)] == ["b"]
+
+
+def events(name, kind=None):
+    """Return a file that binds a queue to 'events', and defines that exchange if it has a kind."""
+    return definitions(queue(name), bindings=[binding("events", name, "paid")],
+                       exchanges=[{"name": "events", "type": kind}] if kind else [])
+
+
+def type_of_events(test):
+    return broker.api("GET", f"exchanges/{test.vhost.name}/events?disable_stats=true")["type"]
+
+
+NEWCOMERS = {
+    "entry": (entry("mail", exchange_name="events", routing_key="paid"),
+              entry("mail") + bindings("events", "paid", "mail")),
+    "definitions": (events("mail", "direct"), events("mail")),
+}
+
+
+def keeps_the_type_of_another_owners_exchange(test, kind, owner):
+    wrong, right = NEWCOMERS[kind]
+    deploy(test, events("jobs", "topic"))
+    before = test.vhost.topology()
+    for *command, status in (("diff", 3), ("apply", 4), ("migrate", "--publishers-stopped", 4),
+                             ("sync", "--yes", "--publishers-stopped", 4)):
+        result = lilyq(test, wrong, *command, owner=owner, status=status)
+        said = words(result.stdout + result.stderr)
+        assert "owner 'shop' lists this exchange" in said and "[bindings:NAME]" in said, said
+        assert "--publishers-stopped" not in said, said
+    assert test.vhost.topology() == before
+    deploy(test, right, owner=owner)
+    test.fill([1], "events", "paid")
+    assert (type_of_events(test), take(test, "jobs"), take(test, "mail")) == ("topic", [1], [1])
+
+
+def two_owners_agree_on_a_new_type(test):
+    deploy(test, events("jobs", "topic"))
+    deploy(test, events("mail", "topic"), owner="post")
+    refused = deploy(test, events("jobs", "direct"), "--publishers-stopped", status=4)
+    assert "if both owners want the new type" in words(refused.stderr), refused
+    deploy(test, events("mail"), owner="post")
+    deploy(test, events("jobs", "direct"), "--publishers-stopped")
+    deploy(test, events("mail", "direct"), owner="post")
+    test.fill([1], "events", "paid")
+    assert (type_of_events(test), take(test, "jobs"), take(test, "mail")) == ("direct", [1], [1])
+
+
+CASES = [
+    *((refuses_to_replace_a_key_in_use, edit) for edit in IN_USE),
+    (refuses_to_replace_a_key_in_use, "entry", "--live", "--hold-publishers", "echo; cat"),
+    *((replaces_a_key_that_loses_nothing, edit) for edit in HARMLESS),
+    (replaces_a_key_whose_publishers_have_stopped,),
+    (takes_the_word_that_publishers_have_stopped,),
+    (refuses_a_new_key_without_rates, "migrate"),
+    (refuses_a_new_key_without_rates, "sync", "--yes", "--publishers-stopped"),
+    *((leaves_former_buckets_to_the_next_sync, edit, "shop") for edit in DELAYS),
+    (leaves_former_buckets_to_the_next_sync, "definitions", "shop", "--whole-file"),
+    (leaves_former_buckets_to_the_next_sync, "quorum", None),
+    (leaves_former_buckets_to_the_next_sync, "exchange", None, "--against", "old.ini"),
+    *((deletes_buckets_that_no_consumer_is_known_to_need, edit)
+      for edit in ("another queue", "after apply", "fewer attempts")),
+    (unbinds_other_keys_beside_a_former_bucket,),
+    *((saved_steps_leave_former_buckets, when) for when in ("in the review", "in the run")),
+    *((keeps_the_type_of_another_owners_exchange, kind, "post") for kind in NEWCOMERS),
+    (keeps_the_type_of_another_owners_exchange, "entry", None),
+    (two_owners_agree_on_a_new_type,),
+]
+
+if __name__ == "__main__":
+    raise SystemExit(run_cases(CASES))
