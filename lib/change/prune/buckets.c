@@ -181,7 +181,7 @@ void lq_diff_remove_postponed(struct lq_diff *findings,
     for (size_t i = 0; i < findings->findings.count; ++i) {
         struct lq_finding *const at = lq_array_at(&findings->findings, i);
 
-        if (at->verdict == LQ_VERDICT_DELETE) {
+        if (at->verdict != LQ_VERDICT_NONE && at->resource != LQ_VHOST) {
             const struct lq_step step = lq_deletion_of(
                 at, at->vhost ? at->vhost : lq_step_at(postponed, 0)->vhost);
 
