@@ -16,7 +16,7 @@ const struct option_row option_publishers_stopped = {
     .name = "publishers-stopped",
     .sets = LILYQ_OPTION_PUBLISHERS_STOPPED,
     .help = "say that nothing is published to the replaced exchanges, nor by "
-            "name to the replaced queues"};
+            "name to the replaced queues, nor with a key that sync replaces"};
 const struct option_row option_hold_publishers = {
     .name = "hold-publishers",
     .metavar = "COMMAND",
@@ -97,20 +97,11 @@ static enum exit_code settle_confirmation(struct invocation *invocation,
         stepping->asks = true;
         return EXIT_DONE;
     }
-    if (option_text(invocation, &confirm_option)) {
-        report_error(
-            invocation,
-            "nobody can confirm without a terminal: save 'lilyq migrate "
-            "--dry-run -o json', review the file, and pass it with "
-            "'--steps'; or use '--yes'");
-        return EXIT_INVALID;
-    }
-    /* scripts for release 44a0f29 have this key for apply, and must work */
-    report_warning(invocation,
-                   "'confirm = yes' is ignored without a terminal; '--steps' "
-                   "limits a migration to steps that were reviewed, and "
-                   "'--yes' agrees to any");
-    return EXIT_DONE;
+    return command_refuse(
+        invocation,
+        "nobody can confirm without a terminal: save 'lilyq migrate "
+        "--dry-run -o json', review the file, and pass it with "
+        "'--steps'; or use '--yes'");
 }
 
 enum exit_code migrate_pass_options(struct invocation *invocation)

@@ -32,9 +32,11 @@ refuses "'--output' must be text, json or markdown, not 'tree'" -o tree
 refuses 'nobody can confirm without a terminal' --confirm
 refuses "needs '--policies'" --no-policies --priority 1
 printf '[broker]\nconfirm = yes\n' | cat - lilyq.ini >confirm.ini
-run "$lilyq" migrate --url "amqp://$closed" --management-url "http://$closed" confirm.ini
-exits 1 'in a script, the key confirm does not keep a migration from connecting'
-has "$err" "'confirm = yes' is ignored without a terminal" 'and a warning says so'
+refuses 'nobody can confirm without a terminal' --management-url "http://$closed" confirm.ini
+for way in --yes --no-confirm --dry-run; do
+    run "$lilyq" migrate "$way" --url "amqp://$closed" --management-url "http://$closed" confirm.ini
+    exits 1 "with $way, the key confirm does not keep a migration from connecting"
+done
 refuses "give its URL with '--management-url'" --no-confirm confirm.ini
 
 run "$lilyq" migrate --url "amqp://$closed" --management-url "http://$closed"
