@@ -198,9 +198,12 @@ def rolls_back_a_long_backlog_that_does_not_fit(test):
     assert test.take() == list(range(5001))
 
 
-def puts_a_capped_queue_back_in_service(test, moment, kind):
-    def document(kind):
-        return definitions(queue("jobs", queue_type=kind, max_length=20))
+def puts_a_capped_queue_back_in_service(test, moment, kind, way="expect"):
+    def document(kind, limit=20):
+        if way == "policy":
+            return definitions(queue("jobs", queue_type=kind),
+                               policies=[policy("cap", "^jobs$", max_length=limit)])
+        return definitions(queue("jobs", queue_type=kind, max_length=limit))
 
     run(test, document("classic"), "apply")
     test.fill(range(10))
@@ -208,7 +211,18 @@ def puts_a_capped_queue_back_in_service(test, moment, kind):
     # A busy broker may end the killed run's channel before its last request.
     test.vhost.channel.queue_unbind("jobs", "shop", "jobs")
     test.fill(range(10, 30))
-    result = run(test, document(kind), "migrate")
+    before = test.vhost.topology()
+    for command in ("migrate", "-n"), ("migrate", "--expect", "9"), ("sync", "--yes"):
+        said = run(test, document(kind), *command, status=4).stderr
+    assert "raise the limit" in said and "consumed first" not in said, said
+    assert test.vhost.topology() == before
+    if way != "expect":
+        run(test, document(kind, 30), "sync", "--yes")
+        test.assert_in_service()
+        assert test.take() == list(range(30))
+        return
+    assert "'--expect 10'" in said, said
+    result = run(test, document(kind), "migrate", "--expect", "10")
     test.assert_in_service()
     assert "has dropped the oldest 10 of 30" in result.stderr, result
     assert "the missing messages, get them back" in result.stderr, result
@@ -247,7 +261,8 @@ def blames_traffic_for_no_more_than_a_full_queue_drops(test):
     broker.wait_until(lambda: "jobs" not in test.vhost.topology().queues, "the queue is deleted")
     fill(range(20, 25))
     with relay.Relay(broker.setting("PORT"), relay.Watch, purge_before_the_count) as proxy:
-        result = run(test, document(max_length=99), "migrate", port=proxy.port, status=5)
+        result = run(test, document(max_length=99), "migrate", "--expect", "0-25",
+                     port=proxy.port, status=5)
     assert "lacks 25 of 25 messages" in result.stderr, result
 
 
@@ -617,8 +632,9 @@ CASES = [
     (finds_a_binding_that_is_gone_at_the_end,),
     (explains_messages_that_expire,),
     (rolls_back_a_long_backlog_that_does_not_fit,),
-    (puts_a_capped_queue_back_in_service, "first unbind", "classic"),
-    (puts_a_capped_queue_back_in_service, "first deletion", "quorum"),
+    *((puts_a_capped_queue_back_in_service, *state, way)
+      for state in (("first unbind", "classic"), ("first deletion", "quorum"))
+      for way in ("expect", "argument", "policy")),
     *((blames_no_traffic_for_a_limit_that_is_lowered_after_a_kill, limit)
       for limit in ({"max_length": 20}, {"max_length_bytes": 40})),
     (blames_traffic_for_no_more_than_a_full_queue_drops,),

@@ -54,6 +54,14 @@ bool lq_drop_is_agreed(const struct lq_drop_consent *consent)
     return !consent->is_unknown && total_of(consent) <= consent->most;
 }
 
+bool lq_drop_count(struct lq_drop_consent *consent, const char *vhost,
+                   const char *name, uint64_t messages)
+{
+    lq_drop_sum_add(&consent->lost, vhost, name, messages);
+    lq_drop_sum_add(&consent->at_risk, vhost, name, messages);
+    return messages == 0 || lq_drop_is_agreed(consent);
+}
+
 bool lq_drop_consent_check(const struct lq_drop_consent *consent,
                            struct lq_diags *diags)
 {
@@ -74,8 +82,9 @@ bool lq_drop_consent_check(const struct lq_drop_consent *consent,
     } else {
         lq_error(diags, NULL,
                  "%sagree to drop up to %s in all with '--expect %" PRIu64 "'",
-                 consent->has_stream
-                     ? "to change the retention all the same, "
+                 consent->has_stream ? "to change the retention all the same, "
+                 : consent->has_temporary
+                     ? "otherwise, "
                      : "let the messages be consumed first, or ",
                  messages, total);
     }

@@ -23,6 +23,7 @@ struct lq_drop_consent {
     struct lq_drop_sum at_risk; /* by the queue or link that has them now */
     bool is_unknown;            /* a queue at risk could not be counted */
     bool has_stream;            /* one is a stream, which reading leaves full */
+    bool has_temporary; /* one is a temporary queue, which nobody reads */
 };
 
 /*
@@ -38,6 +39,10 @@ void lq_drop_sum_add(struct lq_drop_sum *sum, const char *vhost,
 
 /* Whether the user agrees to at least the messages that are counted so far. */
 bool lq_drop_is_agreed(const struct lq_drop_consent *consent);
+
+/* Adds lost messages to both sums. Returns whether the user agrees to them. */
+bool lq_drop_count(struct lq_drop_consent *consent, const char *vhost,
+                   const char *name, uint64_t messages);
 
 /*
  * Once all is counted: adds an error with the advice unless the user agrees to

@@ -898,46 +898,42 @@ static bool may_expire_on_return(const struct lq_flows *flows,
 }
 
 /*
- * Warns of what a queue drops when a resumed run empties its temporary queue.
- * A refusal would leave those messages out of service.
+ * Finds what a queue drops when a resumed run empties its temporary queue. A
+ * TTL only may drop some, and a refusal would leave them out of service.
  */
-static void warn_of_resuming(const struct lq_flows *flows,
-                             const struct demand *demand,
-                             struct lq_diags *diags)
+static void check_resuming(const struct lq_flows *flows,
+                           const struct demand *demand, struct lq_diags *diags)
 {
+    static const char expires[] =
+        " may lose the messages of its temporary queue to a short TTL, for "
+        "lack of a dead-letter route: raise the TTL or add a route first to "
+        "keep them";
     const struct lq_replaced *const item = demand->target->item;
     const struct lq_queue_limits *const limits = &demand->after;
     const struct amount *const backlog = &demand->backlog;
-    const char *losses[2] = {NULL, NULL};
 
     if (!item || !item->live[LQ_TEMPORARY] || item->renames || item->is_live ||
         item->live[LQ_TEMPORARY]->messages == 0) {
         return;
     }
-    if (limits->drops_head && (backlog->messages > limits->messages ||
-                               backlog->bytes > limits->bytes)) {
-        losses[0] = lq_format(
-            diags->arena,
-            " will drop its oldest messages, since it exceeds its limit of %s "
-            "with those of its temporary queue: raise the limit first to keep "
-            "them",
-            backlog->messages > limits->messages
-                ? lq_counted(diags->arena, limits->messages, "message")
-                : lq_counted(diags->arena, limits->bytes, "byte"));
+    struct lq_backlog *const temporary =
+        lq_map_get(&flows->backlog_index, item->live[LQ_TEMPORARY]->name);
+
+    temporary->excess = 0;
+    if (limits->drops_head && backlog->bytes > limits->bytes) {
+        /* it is unknown how many messages must go */
+        temporary->excess = backlog->messages;
+        temporary->limit = lq_counted(flows->arena, limits->bytes, "byte");
+    } else if (limits->drops_head && backlog->messages > limits->messages) {
+        temporary->excess = backlog->messages - limits->messages;
+        temporary->limit =
+            lq_counted(flows->arena, limits->messages, "message");
     }
     /* with an old queue, check_ttl() and check_outage() judge the TTL */
     if (!lq_old_queue(item) && may_expire_on_return(flows, demand)) {
-        losses[1] = " may lose the messages of its temporary queue to a short "
-                    "TTL, for lack of a dead-letter route: raise the TTL or "
-                    "add a route first to keep them";
-    }
-    for (size_t i = 0; i < LQ_COUNT_OF(losses); ++i) {
-        if (losses[i]) {
-            lq_warning(diags, demand->target->planned->place, "queue '%s'%s",
-                       demand->name, losses[i]);
-            lq_warning_about(diags, LQ_HARM_LOSS, "queue ", demand->name,
-                             losses[i]);
-        }
+        lq_warning(diags, demand->target->planned->place, "queue '%s'%s",
+                   demand->name, expires);
+        lq_warning_about(diags, LQ_HARM_LOSS, "queue ", demand->name, expires);
     }
 }
 
@@ -967,7 +963,7 @@ static void check_target(const struct lq_flows *flows,
     }
     if (diags->error_count == errors) {
         check_ties(flows, &demand, diags);
-        warn_of_resuming(flows, &demand, diags);
+        check_resuming(flows, &demand, diags);
     }
 }
 
@@ -1011,6 +1007,33 @@ static struct lq_waiting *describe(const struct lq_flows *flows,
     return waiting;
 }
 
+/* Counts the excess of a temporary queue towards '--expect', and reports it. */
+static void judge_excess(const struct lq_flows *flows,
+                         const struct lq_backlog *backlog)
+{
+    struct lq_arena *const arena = flows->arena;
+    const char *const temporary = backlog->queue->name;
+    const char *const queue = lq_original_name(temporary, arena);
+    const char *const drops = lq_format(
+        arena,
+        " would drop its oldest messages, since it exceeds its limit of %s "
+        "with the %s that an unfinished migration has left in '%s'",
+        backlog->limit, lq_counted(arena, backlog->queue->messages, "message"),
+        temporary);
+
+    flows->consent->has_temporary = true;
+    if (lq_drop_count(flows->consent, flows->input->live->vhost, temporary,
+                      backlog->excess)) {
+        lq_warning(flows->diags, NULL,
+                   "queue '%s'%s; that counts towards '--expect'", queue,
+                   drops);
+        lq_warning_about(flows->diags, LQ_HARM_LOSS, "queue ", queue, drops);
+    } else {
+        lq_error(flows->diags, NULL, "queue '%s'%s; raise the limit", queue,
+                 drops);
+    }
+}
+
 void lq_flows_describe(struct lq_flows *flows,
                        const struct lq_vhost_change *change,
                        struct lq_drop_consent *consent)
@@ -1030,6 +1053,9 @@ void lq_flows_describe(struct lq_flows *flows,
                                ? LQ_DRAIN
                                : LQ_CONSUME;
             waiting->new_name = item->planned[LQ_ORIGINAL]->name;
+        }
+        if (backlog->excess > 0) {
+            judge_excess(flows, backlog);
         }
     }
 }

@@ -30,6 +30,10 @@ struct lq_backlog {
      */
     uint64_t new_max_bytes;
     uint64_t old_max_bytes;
+    /* Of a temporary queue: the most messages that its queue drops to take the
+       backlog, and at which limit, such as "5 messages". */
+    uint64_t excess;
+    const char *limit;
 };
 
 /* Whether only a reading of the messages can tell that none will be dropped. */
@@ -45,9 +49,10 @@ struct lq_flows {
     const struct lq_migration *migration;
     struct lq_arena *arena;
     struct lq_array
-        backlogs;    /* struct lq_backlog *, for the caller to update */
-    bool has_unread; /* a backlog `is_read_later` */
-    bool is_dry;     /* only a later run will read those */
+        backlogs;           /* struct lq_backlog *, for the caller to update */
+    bool has_unread;        /* a backlog `is_read_later` */
+    bool is_dry;            /* only a later run will read those */
+    struct lq_diags *diags; /* of lq_flows_describe(), for the caller to set */
     /* private */
     struct lq_array targets;
     struct lq_map backlog_index; /* by queue */
@@ -66,7 +71,9 @@ enum lq_status lq_flows_find(const struct lq_migration_input *input,
 
 /*
  * Tells the check for loss what becomes of the backlogs, and what reading them
- * has shown. Borrows both for lq_capacity_measured(). `flows` may be zeroed.
+ * has shown. Judges the `excess` that lq_capacity_check() has found, as
+ * lq_losses_judge() does. Borrows both for lq_capacity_measured(). `flows` may
+ * be zeroed.
  */
 void lq_flows_describe(struct lq_flows *flows,
                        const struct lq_vhost_change *change,

@@ -228,6 +228,7 @@ static enum lq_status check(struct lq_migrate_job *job)
     if (status == LQ_OK) {
         status =
             lq_flows_find(&job->input, &job->migration, diags->arena, flows);
+        flows->diags = diags;
     }
     if (status == LQ_OK) {
         status = lq_preflight_broker(job->session, &job->migration);

@@ -34,6 +34,7 @@ struct scene {
     uint64_t recent; /* messages in "jobs.wait" that only a recount finds */
     struct lq_inspection moved; /* what the first move of "jobs" finds */
     uint64_t property_bytes; /* of each queue; 0: its messages were not read */
+    const char *expected;    /* by '--expect' */
 };
 
 static void define_queue(struct scene *scene, size_t index, const char *text)
@@ -101,11 +102,16 @@ static const char *check(struct scene *scene)
     }
     lq_migration_check(&input, &scene->migration, &diags);
     lq_capacity_check(&flows, &diags);
-    if (scene->moved.messages > 0) {
-        const struct lq_vhost_change change =
-            lq_vhost_change_of(&scene->live, &scene->plan, arena);
+    const struct lq_vhost_change change =
+        lq_vhost_change_of(&scene->live, &scene->plan, arena);
+    struct lq_drop_consent consent;
 
-        lq_flows_describe(&flows, &change, NULL);
+    assert_int_equal(lq_drop_consent_read(scene->expected, &diags, &consent),
+                     LQ_OK);
+    flows.diags = &diags;
+    lq_flows_describe(&flows, &change, &consent);
+    lq_drop_consent_check(&consent, &diags);
+    if (scene->moved.messages > 0) {
         assert_int_equal(
             lq_capacity_measured(&flows, "jobs", &scene->moved,
                                  &(struct lq_session){.diags = &diags}),
@@ -282,14 +288,18 @@ static void checks_the_new_queue_under_the_loser_of_a_tie(void **state)
     assert_non_null(strstr(check(&scene), "max-length-bytes deletes"));
 }
 
-static void warns_of_what_a_resumed_run_drops(void **state)
+static void finds_what_a_resumed_run_drops(void **state)
 {
     static const struct {
         const char *policy;
         bool is_missing; /* "jobs"; its temporary queue has 10 messages too */
-        const char *warning;
+        const char *text;
     } rows[] = {
         {"max-length=19", false, "its limit of 19 messages"},
+        {"max-length=19", false,
+         "raise the limit\notherwise, agree to drop up to 1 message in all "
+         "with '--expect 1'"},
+        {"max-length-bytes=99", false, "'--expect 20'"},
         {"max-length=20", false, NULL},
         {"max-length-bytes=99", false, "its limit of 99 bytes"},
         {"max-length=19 overflow=reject-publish", false, NULL},
@@ -325,10 +335,13 @@ static void warns_of_what_a_resumed_run_drops(void **state)
         add_policy(&scene.live, "limit ^jobs$", 0, rows[i].policy);
         const char *const said = check(&scene);
 
-        if (rows[i].warning ? !strstr(said, rows[i].warning)
-                            : strstr(said, "to keep them") != NULL) {
+        if (rows[i].text
+                ? !strstr(said, rows[i].text)
+                : strstr(said, "to keep them") || strstr(said, "oldest")) {
             fail_msg("row %zu: %s", i, said);
         }
+        scene.expected = "0-20";
+        assert_null(strstr(check(&scene), "raise the limit"));
     }
 }
 
@@ -342,7 +355,7 @@ int main(void)
         TEST(refuses_an_expiry_that_a_delay_outlasts),
         TEST(refuses_while_dead_letters_may_come_by_name),
         TEST(gives_a_delay_queues_policy_to_its_temporary_queue),
-        TEST(warns_of_what_a_resumed_run_drops),
+        TEST(finds_what_a_resumed_run_drops),
         TEST(names_only_the_keys_that_lapse),
         TEST(refuses_a_file_with_a_temporary_queue),
     };
