@@ -98,12 +98,15 @@ def byte_limit(scenario, dead_letters=False):
 
     limit = counted(old_type, x_death=0) * 100 // percent
     settings = {"max-length-bytes": limit, "overflow": overflow}
-    by_policy = rng.random() < 0.3
+    is_ignored = (overflow, new_type) == ("reject-publish-dlx", "quorum")
+    by_policy = rng.random() < 0.3 and not is_ignored
     arguments = {} if by_policy else {f"x-{key}": value for key, value in settings.items()}
     if by_policy:
         scenario.add("policies", policy(name, rng.choice([f"^{name}$", f"^{name}"]), settings))
+    # A quorum queue would ignore reject-publish-dlx, so the file must say that it drops.
+    drops = {"x-overflow": "drop-head"} if is_ignored else {}
     route = scenario.add_queue(queue(name, old_type, **arguments),
-                               queue(name, new_type, **arguments, note="new"))
+                               queue(name, new_type, **arguments | drops, note="new"))
     if dead_letters:
         route = scenario.add_dead_letter_source(name)
     route = route._replace(headers={"trace": "x" * padding}, size=size)

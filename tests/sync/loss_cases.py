@@ -6,10 +6,11 @@ import re
 from harness import broker
 from harness.migrations import binding, bindings_of, definitions, policy, queue, run, type_of
 
+from owner_cases import lilyq, words
 from plan_cases import writes_nothing
 from sync_cases import AGAINST, deploy, save
 
-SYNC = ("sync", "--yes")
+APPLY, SYNC = ("apply", "--policies"), ("sync", "--yes")
 DELAY = 1800000  # milliseconds; no retry expires during a test
 WAITING, LIMIT = 12, 5
 # The arguments of the queue 'next' if the file has it, and how many retries would be lost.
@@ -177,7 +178,106 @@ def exports_no_quorum_queue_that_drops_without_saying_so(test):
         "'jobs'" in note and re.search("drop-head|oldest", note) for note in notes), notes
 
 
+def refuses_an_overflow_that_a_quorum_queue_ignores(test, source, way):
+    def document(kind, overflow):
+        keys = {"max_length": LIMIT, "overflow": overflow}
+        if source == "policy":
+            return definitions(queue("jobs", queue_type=kind),
+                               policies=[policy("cap", "^jobs$", **keys)])
+        return definitions(queue("jobs", queue_type=kind, **keys))
+
+    deploy(test, document("classic", "reject-publish-dlx"))
+    test.fill(range(2))
+    before = test.vhost.topology()
+    for command in ("sync", "-n"), SYNC, ("migrate",):
+        said = run(test, document("quorum", "reject-publish-dlx"), *command, status=4).stderr
+        assert f"use {way}" in said, said
+    assert test.vhost.topology() == before
+    run(test, document("quorum", way), *SYNC)
+    assert (type_of(test), test.take()) == ("quorum", [0, 1])
+
+
+def refuses_such_a_policy_unless_the_broker_has_it(test, former):
+    def document(keys):
+        return definitions(queue("jobs", queue_type="quorum"),
+                           policies=[policy("cap", "^jobs$", **keys)] if keys else [])
+
+    ignored = {"max_length": LIMIT, "overflow": "reject-publish-dlx"}
+    run(test, document(former), "apply")
+    for command in APPLY, SYNC:
+        said = run(test, document(ignored), *command, status=4).stderr
+        assert "of policy 'cap': quorum queues ignore" in said, said
+    broker.api("PUT", f"policies/{test.vhost.name}/cap", document(ignored)["policies"][0])
+    run(test, document(ignored | {"max_length": 9}), *APPLY)
+    run(test, document(ignored | {"max_length": 10}), *SYNC)
+
+
+ROUTE = {"dead_letter_exchange": "", "dead_letter_routing_key": "ledger.dead"}
+
+
+def accounts(*policies):
+    return {"queues": [queue("ledger"), queue("ledger.dead")], "policies": list(policies)}
+
+
+def shop(*policies):
+    return definitions(queue("jobs"), policies=list(policies))
+
+
+def assert_route_is_kept(test, document, commands, advice):
+    before = test.vhost.topology()
+    for command in commands:
+        said = words(lilyq(test, document, *command, status=4).stderr)
+        assert f"owner 'accounts' lists that queue, so {advice}" in said, said
+    assert test.vhost.topology() == before
+
+
+def assert_ledger_dead_letters(test):
+    test.fill([0], "", "ledger")
+    test.vhost.channel.basic_reject(test.vhost.channel.basic_get("ledger")[0].delivery_tag, False)
+    broker.wait_until(lambda: test.vhost.ready("ledger.dead") == 1, "the dead letter has arrived")
+
+
+def displaces_no_route_of_another_owner(test, priority):
+    def document(pattern):
+        return shop(policy("ttl", pattern, message_ttl=DELAY) | {"priority": priority})
+
+    lilyq(test, accounts(policy("route", "^ledger$", **ROUTE) | {"priority": 1}), "apply",
+          owner="accounts")
+    assert_route_is_kept(test, document(".*"), [("apply", "-n"), ("apply",), SYNC],
+                         "narrow the policy's pattern")
+    lilyq(test, document("^jobs$"), *SYNC)
+    assert_ledger_dead_letters(test)
+
+
+def withdraws_no_route_that_another_owner_relies_on(test, edit):
+    route = policy("route", "^ledger$", **ROUTE)
+    after = {"deleted": shop(), "narrowed": shop(route | {"pattern": "^none$"}),
+             "changed": shop(policy("route", "^ledger$", max_length=99))}[edit]
+    lilyq(test, accounts(), "apply", owner="accounts")
+    lilyq(test, shop(route), "apply")
+    command = ("prune", "--yes") if edit == "deleted" else APPLY
+    assert_route_is_kept(test, after, [command, SYNC], "keep the route until")
+    lilyq(test, accounts(route | {"name": "own", "priority": 5}), "apply", owner="accounts")
+    lilyq(test, after, *SYNC)
+    assert_ledger_dead_letters(test)
+
+
+def lets_owners_change_a_policy_that_they_share(test):
+    for keys in ROUTE, {"max_length": 99}:
+        shared = policy("route", "^(jobs|ledger)$", **keys)
+        lilyq(test, shop(shared), *APPLY)
+        lilyq(test, accounts(shared), *APPLY, owner="accounts")
+
+
 CASES = [
+    *((refuses_an_overflow_that_a_quorum_queue_ignores, source, way)
+      for source in ("argument", "policy") for way in ("reject-publish", "drop-head")),
+    *((refuses_such_a_policy_unless_the_broker_has_it, former)
+      for former in (None, {"max_length": LIMIT, "overflow": "reject-publish"})),
+    *((displaces_no_route_of_another_owner, priority) for priority in (1, 2)),
+    *((withdraws_no_route_that_another_owner_relies_on, edit)
+      for edit in ("deleted", "narrowed", "changed")),
+    (lets_owners_change_a_policy_that_they_share,),
     *((judges_every_way_to_send_retries_to, destination) for destination in DESTINATIONS),
     (judges_every_way_to_send_retries_to, "a plain queue", "direct"),
     (loses_no_retry_to_a_moved_binding,),

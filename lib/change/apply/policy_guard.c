@@ -6,16 +6,6 @@
 #include "core/policy/risk.h"
 #include "core/state/planned.h"
 
-/* Counts the backlog of a link or shovel. Whether the user agrees to its loss.
- */
-static bool agrees_to(struct lq_drop_consent *consent, const char *vhost,
-                      const char *id, uint64_t messages)
-{
-    lq_drop_sum_add(&consent->lost, vhost, id, messages);
-    lq_drop_sum_add(&consent->at_risk, vhost, id, messages);
-    return messages == 0 || lq_drop_is_agreed(consent);
-}
-
 /* Judges the links of the exchange that a loss names. */
 static void judge_links(const struct lq_backlogs *backlogs,
                         const struct lq_vhost_change *change,
@@ -43,8 +33,8 @@ static void judge_links(const struct lq_backlogs *backlogs,
              !lq_policy_named(&last->policies, policy))) {
             lq_loss_report(change, loss, text,
                            link->messages.known &&
-                               agrees_to(consent, link->vhost, link->id,
-                                         link->messages.value),
+                               lq_drop_count(consent, link->vhost, link->id,
+                                             link->messages.value),
                            backlogs->client->diags);
         } else {
             lq_warning(backlogs->client->diags, NULL, "policy '%s': %s", policy,
@@ -67,6 +57,12 @@ enum lq_status lq_change_guard(struct lq_session *session,
     for (size_t i = 0; status == LQ_OK && i < out->count; ++i) {
         struct lq_message_loss *const loss = lq_array_at(out, i);
 
+        /* a later check may see only a part of the run */
+        if (loss->remedy && !change->is_rechecked) {
+            loss->refusal = lq_with_cause(loss, loss->text, change->arena);
+            lq_error(session->diags, NULL, "%s; %s", loss->refusal,
+                     loss->remedy);
+        }
         if (loss->kind == LQ_LOSS_LINK) {
             status = lq_backlogs_read(&backlogs);
             judge_links(&backlogs, change, loss, consent);
@@ -330,8 +326,9 @@ static void judge_record(struct lq_records_job *records,
         const char *const id =
             loss->id ? loss->id : lq_format(arena, "%zu %s", i, record->id);
 
-        if (!loss->reported && !agrees_to(consent, loss->id ? loss->vhost : "",
-                                          id, loss->messages.value)) {
+        if (!loss->reported &&
+            !lq_drop_count(consent, loss->id ? loss->vhost : "", id,
+                           loss->messages.value)) {
             lq_records_refuse(records, step,
                               lq_format(arena,
                                         "writing it %s; that needs '--expect'",

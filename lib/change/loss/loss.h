@@ -125,8 +125,10 @@ struct lq_message_loss {
     uint64_t millis;
     struct lq_array parts; /* struct lq_loss_part, each queue once */
     bool is_cut; /* unchanged dead-letter settings lead nowhere any more */
-    const char *refusal; /* set by lq_losses_judge(); or NULL */
+    const char *refusal; /* set once it is refused; or NULL */
     const char *key;     /* that loses its route; NULL: any key */
+    /* How to avoid a later loss that nobody can have meant; else NULL. */
+    const char *remedy;
 };
 
 /* Whether a length limit causes it. */
@@ -135,10 +137,10 @@ static inline bool lq_loss_is_of_room(const struct lq_message_loss *loss)
     return loss->kind == LQ_LOSS_LENGTH || loss->kind == LQ_LOSS_BYTES;
 }
 
-/* Whether it is a risk only to the messages that come after the run. */
+/* Whether it is a risk only to messages after the run, and not refused. */
 static inline bool lq_loss_is_later(const struct lq_message_loss *loss)
 {
-    return loss->parts.count == 0 && loss->text;
+    return loss->parts.count == 0 && loss->text && !loss->refusal;
 }
 
 /*

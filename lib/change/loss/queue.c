@@ -12,6 +12,7 @@
 #include "core/policy/own_policies.h"
 #include "core/policy/transition.h"
 #include "core/routing/purpose.h"
+#include "core/state/owners.h"
 #include "core/state/planned.h"
 
 #include <inttypes.h>
@@ -177,6 +178,38 @@ static void check_route(struct loss_search *search, struct departure *backlog,
     }
 }
 
+/*
+ * How to keep the route that a policy takes from another owner's queue; NULL
+ * for any other loss. Owners that share the policy make the same edit in turn.
+ */
+static const char *owner_remedy(const struct loss_search *search,
+                                const struct lq_queue_node *was,
+                                const struct lq_message_loss *loss)
+{
+    const struct lq_topology *const plan = search->change->plan;
+    const struct lq_live *const live = search->before->live;
+    const struct lq_live_policy *const old = was->facts.in_force.policy.policy;
+    const char *const policy = loss->cause.policy;
+
+    if (loss->kind != LQ_LOSS_ROUTE || !plan || !policy ||
+        !lq_has_prefix(loss->cause.key, "dead-letter-") ||
+        lq_managed_queue(plan, loss->queue)) {
+        return NULL;
+    }
+    const char *const owner =
+        lq_other_owner(live, plan->owner,
+                       lq_line_of(LQ_LINE_QUEUE, loss->queue, search->arena));
+
+    if (!owner || lq_owner_lists(live, owner, LQ_LINE_POLICY, policy)) {
+        return NULL;
+    }
+    return lq_format(search->arena, "owner '%s' lists that queue, so %s", owner,
+                     old && lq_str_equal(old->name, policy)
+                         ? "keep the route until that owner has given the "
+                           "queue a policy of higher priority"
+                         : "narrow the policy's pattern");
+}
+
 /* The same for the messages that the queue's new bindings will bring. */
 static void check_later_route(struct loss_search *search,
                               const struct lq_queue_node *was,
@@ -199,6 +232,7 @@ static void check_later_route(struct loss_search *search,
 
     loss.is_cut =
         worsens && is_cut && !lq_rerouted_by(&was->facts, &will->facts);
+    loss.remedy = owner_remedy(search, was, &loss);
     lq_loss_add(search, loss);
 }
 
@@ -406,25 +440,39 @@ static void check_overflow(struct loss_search *search,
     const struct lq_queue_limits limits = lq_limits_of(&will->facts);
     const struct lq_setting overflow =
         lq_setting_of(&will->facts, "x-overflow");
+    const struct lq_queue_limits former = lq_limits_of(&was->facts);
+    const bool is_ignored =
+        limits.quorum &&
+        lq_str_equal_or_null(overflow.text, "reject-publish-dlx");
+    struct lq_message_loss loss = {LQ_LOSS_OVERFLOW, .queue = was->queue->name};
     const char *why = "";
 
     if (!lq_is_bounded(&limits) ||
-        !(lq_risks_of(&was->facts, &will->facts) & LQ_RISK_OVERFLOW)) {
+        !((lq_risks_of(&was->facts, &will->facts) & LQ_RISK_OVERFLOW) ||
+          (is_ignored && !lq_is_bounded(&former)))) {
         return;
     }
-    if (lq_str_equal_or_null(overflow.text, "reject-publish-dlx")) {
-        why =
-            ": quorum queues ignore reject-publish-dlx, so use reject-publish";
-    } else if (overflow.policy) {
+    if (overflow.policy) {
+        loss.cause.policy = overflow.policy->name;
         why = lq_format(search->arena, ", by the overflow of policy '%s'",
                         overflow.policy->name);
     }
-    lq_loss_add(search, (struct lq_message_loss){
-                            LQ_LOSS_OVERFLOW, was->queue->name,
-                            .text = lq_format(search->arena,
-                                              "queue '%s' will drop its oldest "
-                                              "messages when it is full%s",
-                                              will->queue->name, why)});
+    loss.text = lq_format(
+        search->arena,
+        "queue '%s' will drop its oldest messages when it is full%s%s",
+        will->queue->name, why,
+        is_ignored
+            ? ": quorum queues ignore reject-publish-dlx, so use reject-publish"
+            : "");
+    const struct lq_queue *const planned =
+        lq_managed_queue(search->change->plan, will->queue->name);
+
+    /* lint judges an entry, and a run that has begun must be finished */
+    if (is_ignored && !(planned && planned->logical) &&
+        !lq_is_resumed(search, will)) {
+        loss.remedy = "if dropping is meant, use drop-head";
+    }
+    lq_loss_add(search, loss);
 }
 
 void lq_queue_losses(struct loss_search *search,
