@@ -89,13 +89,15 @@ def their_record(test):
     test.vhost.channel.queue_bind("audit", "shop", "jobs")
 
 
-def their_overflow(test):
-    test.set_policy(".*", {"overflow": "drop-head"})
+def their_quorum_policy(test):
+    broker.api("PUT", f"policies/{test.vhost.name}/theirs", {
+        "pattern": ".*", "definition": {"message-ttl": 3600000}, "apply-to": "quorum_queues"})
 
 
 SUBSCRIBER = jobs("mail", exchange_name="mail") + section("mail", "billing", "paid")
 DEFINED_SUBSCRIBER = {"exchanges": [], "queues": [queue("mail")],
                       "bindings": [binding("billing", "mail", "paid")]}
+QUORUM = "policies = no\n" + jobs(queue_type="quorum")
 TWINS = jobs() + jobs("twin", routing_key="jobs")
 
 # what the broker has, what the files have before and after, and the code
@@ -109,7 +111,7 @@ NEW = {
     "a section with the key of an entry": (
         None, jobs() + jobs("mail", exchange_name="mail"),
         jobs() + jobs("mail", exchange_name="mail") + section("mail", "shop", "jobs"), "LQ003"),
-    "a name with quotes": (None, None, jobs(exchange_name='"shop"'), "LQ044"),
+    "a list as a name": (None, None, jobs(exchange_name="shop,mail"), "LQ044"),
     "a second wildcard for a direct exchange": (
         None, jobs() + section("jobs", "shop", "a.*"),
         jobs() + section("jobs", "shop", "a.*, b.*"), "LQ044"),
@@ -130,7 +132,8 @@ NEW = {
 NEW_BY_REPLACEMENT = {
     "a queue that becomes auto-delete": (None, jobs(), jobs(auto_delete="true"), "LQ013"),
     "a quorum queue under a policy with overflow": (
-        their_overflow, jobs(), "policies = no\n" + jobs(queue_type="quorum"), "LQ034"),
+        their_policy(overflow="drop-head"), jobs(), QUORUM, "LQ034"),
+    "a quorum queue under a policy for that type": (their_quorum_policy, jobs(), QUORUM, "LQ040"),
     "a queue that gets a missing dead-letter exchange": (
         None, definitions(queue("jobs")), lost("jobs"), "LQ047"),
 }
@@ -156,8 +159,10 @@ OLD_IN_REPLACEMENT = {
     "a new limit under a policy with a TTL": (
         lambda test: test.set_policy("^jobs$", {"message-ttl": 3600000}),
         jobs(), jobs(limit=2000), "LQ040"),
-    "a new limit with quotes in a name": (
-        None, jobs(exchange_name='"shop"'), jobs(exchange_name='"shop"', limit=2000), "LQ044"),
+    "a new type under a policy with a TTL": (
+        lambda test: test.set_policy("^jobs$", {"message-ttl": 3600000}), jobs(), QUORUM, "LQ040"),
+    "a new limit with a list as a name": (
+        None, jobs(exchange_name="shop,mail"), jobs(exchange_name="shop,mail", limit=2000), "LQ044"),
     "a new limit without a dead-letter exchange": (
         None, lost("jobs"), lost("jobs", max_length=5), "LQ047"),
     "a rename under a policy with expires": (
@@ -177,14 +182,18 @@ def prepare(test, row):
     return team, write(team, after)
 
 
+def status_of(command, row):
+    """Another team's policy that is in force against the files remains as drift."""
+    return DRIFT if command == "sync" and row[0] and row[3] in ("LQ034", "LQ040") else 0
+
+
 def refuses_until_ignored(test, command, name):
     row = {**NEW, **NEW_BY_REPLACEMENT}[name]
     team, file = prepare(test, row)
     arguments = command_line(command, file)
-    result = team.run(*arguments, *refusal(team, arguments, row[3]))
-    assert row[3] not in result.stderr, result
-    # the next deployment needs no option, and still shows the error
-    result = team.run(*arguments)
+    team.run(*arguments, *refusal(team, arguments, row[3]), status=status_of(command, row))
+    # the broker has the error now, so the next deployment needs no option
+    result = team.run(*arguments, status=status_of(command, row))
     assert re.search(f"warning: {row[3]} .*{KNOWN}", result.stderr), result
 
 
@@ -192,8 +201,8 @@ def goes_on_with(test, command, name):
     row = {**OLD, **OLD_IN_REPLACEMENT}[name]
     team, file = prepare(test, row)
     before = test.vhost.topology()
-    result = team.run(*command_line(command, file))
-    assert KNOWN in " ".join((result.stdout + result.stderr).split()), result
+    result = team.run(*command_line(command, file), status=status_of(command, row))
+    assert re.search(f"warning: {row[3]} .*{KNOWN}", result.stderr), result
     assert test.vhost.topology() != before, result
 
 
@@ -301,7 +310,7 @@ CASES = [
     (only_the_chosen_entries_count,),
     *((without_the_api, name) for name in (
         "the first retry of an auto-delete queue", "a second entry with one key",
-        "a name with quotes", "a second queue without it")),
+        "a list as a name", "a second queue without it")),
     (without_a_preflight_every_error_is_new,),
     (saved_steps_keep_the_option,),
     *((an_operator_policy_of_a_whole_file_counts, command) for command in ("apply", "sync")),

@@ -19,7 +19,8 @@
 /* What a broker shows before the run. */
 struct present_errors {
     const struct lq_live *live;
-    struct lq_map ids;      /* set of error_id() */
+    struct lq_policies policies; /* of `live` */
+    struct lq_map ids;           /* set of error_id() */
     struct lq_map declared; /* set of the queues and entries that the run adds
                                or binds; for an entry, also changes */
     struct lq_map migrated; /* set of the entries and queues with a temporary
@@ -38,6 +39,26 @@ static const char *subject_of(const struct lq_lint_finding *finding)
     return finding->group ? finding->group : finding->text;
 }
 
+/* Whether a finding about an entry's queue holds for its present type too. */
+static bool holds_for_type(const struct present_errors *present,
+                           const struct lq_lint_finding *finding,
+                           const struct lq_live_queue *queue)
+{
+    const enum lq_target now = lq_target_of_type(queue->type);
+    const enum lq_target planned =
+        lq_target_of(finding->logical->entry->queue_type);
+
+    if (finding->code != LQ_LINT_POLICY_DELETES) {
+        return finding->code != LQ_LINT_OVERFLOW_POLICY || now == planned;
+    }
+    const struct lq_in_force a =
+        lq_policies_find(&present->policies, now, queue->name);
+    const struct lq_in_force b =
+        lq_policies_find(&present->policies, planned, queue->name);
+    return a.policy.policy == b.policy.policy &&
+           a.operator_policy.policy == b.operator_policy.policy;
+}
+
 /* Whether a finding of the files is about objects that the run leaves alone. */
 static bool is_in_place(const struct present_errors *present,
                         const struct lq_lint_finding *finding)
@@ -45,11 +66,9 @@ static bool is_in_place(const struct present_errors *present,
     const struct lq_live_queue *const member =
         finding->member ? lq_live_queue(present->live, finding->member) : NULL;
 
-    /* what a policy does to a queue depends on that queue's type alone */
+    /* a finding that names a queue comes from the policies and routes */
     if (member) {
-        return lq_str_equal_or_null(
-            member->type,
-            lq_queue_type_word(finding->logical->entry->queue_type));
+        return holds_for_type(present, finding, member);
     }
     return !finding->member && finding->group &&
            !lq_map_get(&present->declared, finding->group) &&
@@ -67,8 +86,11 @@ static enum lq_status find_present(const struct lq_introduced *found,
     const struct lq_lint_request request = {
         .wanted = found->wanted, .before = live, .diags = found->diags};
     struct lq_diff diff;
-    enum lq_status status = lq_diff(vhost->plan, live, arena, &diff);
+    enum lq_status status = lq_policies_init(&present->policies, live, arena);
 
+    if (status == LQ_OK) {
+        status = lq_diff(vhost->plan, live, arena, &diff);
+    }
     for (size_t i = 0; status == LQ_OK && i < diff.findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(&diff, i);
 
@@ -202,8 +224,10 @@ enum lq_status lq_introduced_find(struct lq_introduced *found,
                                   const struct lq_live *after)
 {
     struct lq_arena *const arena = found->diags->arena;
-    struct present_errors present = {
-        before, {.arena = arena}, {.arena = arena}, {.arena = arena}};
+    struct present_errors present = {.live = before,
+                                     .ids.arena = arena,
+                                     .declared.arena = arena,
+                                     .migrated.arena = arena};
     struct lq_lint_report errors;
     enum lq_status status = lq_lint_errors(
         &(struct lq_lint_request){

@@ -163,6 +163,7 @@ static void report_shared_keys(struct lq_lint_run *run)
         if (!logical || lq_is_plain_subscriber(at)) {
             continue;
         }
+        run->member = at->queue->name;
         /* one comment accepts others' bindings for every command */
         if (lq_ignores_reason(ignores, logical->entry, LQ_FIELD_COUNT,
                               LQ_LINT_FOREIGN_BINDING)) {
@@ -183,6 +184,7 @@ static void report_shared_keys(struct lq_lint_run *run)
                           LQ_DEAD_LETTER_ROUTING_KEY, "%s", at->text);
         }
     }
+    run->member = NULL;
 }
 
 void lq_lint_bindings(struct lq_lint_run *run)
