@@ -44,7 +44,9 @@ REFUSALS = {"consumers": r"consumer", "unrelated file": r"--force-owner",
             "dead-letter route": r"dead-letter", "apply cannot replace": r"conflict",
             "migrate changes no policy": r"change it with '--policies'",
             "binding outside --only": r"is missing, and may replace",
-            "retired queue returns changed": r"has no binding"}
+            "retired queue returns changed": r"has no binding",
+            "half a rename or move": r"would get each message|would keep its messages",
+            "unnamed rename": r"would stay behind"}
 
 
 class Failure(Exception):
@@ -354,6 +356,14 @@ class Trial:
                 for queue in (each.name, former.get(each.name))
                 if any(old.dead_letters for old in deployed.versions.get(queue, ()))
                 and (ready.get(queue) or ready.get(f"{queue}{TEMPORARY}"))}}
+        routes = {each[:2] for each in objects_in(run.file) - present if isinstance(each, Binding)}
+        givers = known & {each.destination for each in present - objects_in(run.file)
+                          if isinstance(each, Binding) and each[:2] in routes}
+        if run.command[0] == "sync":
+            found["unnamed rename"] = givers - {*planned, *former.values()}
+        if run.command[0] != "sync" or "--only" in run.command:
+            found["half a rename or move"] = givers | {
+                old for new, old in former.items() if run.command[0] == "apply" and new not in ready}
         if run.command[0] == "migrate" and "--policies" not in run.command:
             found["migrate changes no policy"] = {
                 each.name for each in objects_in(run.file) - present if isinstance(each, Policy)
@@ -406,6 +416,8 @@ class Trial:
             remedied.add(kind)
             if kind == "unrelated file":
                 command += ("--force-owner",)
+            elif kind == "unnamed rename":
+                command += tuple(word for queue in causes[kind] for word in ("--retire", queue))
             elif kind == "retired queue returns changed":
                 self.applications.close()
                 command += ("--publishers-stopped",)

@@ -438,6 +438,8 @@ new_vhost
 { queue one && queue two && printf %b "$keeps"; } >lilyq.ini
 on_broker apply lilyq.ini
 { queue one && queue new 'renamed_from = two' && printf %b "$keeps"; } >renamed.ini
+{ cat lilyq.ini && queue new; } >both.ini
+on_broker apply both.ini # apply refuses to declare the queue of a rename
 on_broker apply renamed.ini
 is "$status $(retention two.dlq.v2)" '0 lilyq-dlq-classic' "apply leaves a renamed entry's DLQ its retention"
 new_vhost

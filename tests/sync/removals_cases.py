@@ -402,6 +402,8 @@ def follows_chains_of_renames(test, kind):
     for subscriber in "c:k:b", "a:k", "c:k:b", "b:k:a":
         deploy(test, file(kind, subscriber))
         assert {name[0] for name in queues(test)} == {subscriber[0]}, queues(test)
+    assert "renames it back" in lilyq(test, file(kind, "a:k"), "apply", status=4).stderr
+    lilyq(test, file(kind, "a:k"), "apply", owner=None)
     assert "rename it back to 'a'" in lilyq(test, file(kind, "a:k"), "apply").stderr
     lilyq(test, file(kind, "a:k"), "migrate")
     assert take(test, "a") == [0, 1, 2]

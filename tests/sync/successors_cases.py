@@ -66,6 +66,21 @@ def a_recognised_rename_is_refused(test, kind, command, *scope):
     assert held(test) == {"tasks": [0, 1, 2, 3]}
 
 
+def a_whole_file_is_refused(test, command):
+    def document(name):
+        return {"vhosts": [{"name": test.vhost.name}]} | {
+            kind: [{**each, "vhost": test.vhost.name} for each in objects]
+            for kind, objects in subscribers("definitions", **{name: "jobs"}, mail="mail").items()}
+
+    team = {"owner": test.vhost.name}  # the list of a whole file counts in all vhosts
+    deploy(test, document("jobs"), "--whole-file", **team)
+    test.fill(range(3))
+    said = words(refused(test, document("tasks"), *RUNS[command], "--whole-file", **team).stderr)
+    assert "--rename jobs=tasks" in said and f"vhost '{test.vhost.name}'" in said, said
+    deploy(test, document("tasks"), "--whole-file", "--rename", "jobs=tasks", **team)
+    assert held(test) == {"tasks": [0, 1, 2]}
+
+
 def unrelated_queues_have_a_way(test, kind, command, removal):
     begin(test, kind)
     said = words(refused(test, subscribers(kind, tasks="jobs", mail="mail"), *RUNS[command]).stderr)
@@ -216,6 +231,7 @@ if __name__ == "__main__":
           for kind, removal in zip(KINDS * 2, ("retire", "retire", "forget", "forget"))
           for command in RUNS),
         (only_its_own_name_retires_the_old_queue,),
+        *((a_whole_file_is_refused, command) for command in ("apply", "sync")),
         (dead_letters_are_a_backlog,),
         (a_delay_queue_strands_nothing,),
         *((case, kind) for kind in KINDS for case in (

@@ -15,7 +15,10 @@
 
 #define BOTH_GET "both queues would get each message"
 
-/* The bindings that a run adds to main queues, by their lq_route_id(). */
+/*
+ * The bindings that a run adds to main queues, by their lq_route_id(). Those of
+ * a queue whose replacement is unfinished may only be coming back.
+ */
 static struct lq_map new_routes(const struct lq_topology *plan,
                                 const struct lq_live *live)
 {
@@ -27,7 +30,9 @@ static struct lq_map new_routes(const struct lq_topology *plan,
 
         if (at->role == LQ_ROLE_MAIN && !at->to_exchange &&
             at->ownership != LQ_EXTERNAL &&
-            lq_binding_index_has(&bound, at) == LQ_LIVE_NO) {
+            lq_binding_index_has(&bound, at) == LQ_LIVE_NO &&
+            !lq_live_queue(live, lq_name_join(live->arena, at->destination,
+                                              LQ_TEMPORARY_SUFFIX))) {
             lq_map_keep(&routes, lq_route_id(*at, NULL, live->arena), at);
         }
     }

@@ -246,7 +246,8 @@ void lq_owner_warn_spared(const struct lq_owner_job *job)
     warn_of_environments(job);
 }
 
-/* For apply, which declares the former name beside the later one. */
+/* For an apply that finds both names. Otherwise diff/successors.c refuses it.
+ */
 static void warn_of_reverts(const struct lq_topology *plan,
                             const struct lq_live *live, struct lq_diags *diags)
 {
@@ -255,7 +256,7 @@ static void warn_of_reverts(const struct lq_topology *plan,
     for (size_t i = 0; reverts.count > 0 && i < plan->queue_count; ++i) {
         const char *const later = lq_map_get(&reverts, plan->queues[i].name);
 
-        if (later) {
+        if (later && lq_live_queue(live, plan->queues[i].name)) {
             lq_warning(diags, NULL,
                        "queue '%s' keeps its messages: use sync to "
                        "rename it back to '%s'",
