@@ -31,7 +31,7 @@ wanted() {
                       write: ($declare.write + $hand_on.write),
                       read: ($declare.read + $hand_on.read)},
            operator: {configure: $letters | map("lilyq.lock." + .),
-                      write: ($main + $hand_on.write),
+                      write: ($main + $hand_on.write + $letters),
                       read: $letters},
            viewer: {configure: [], write: [], read: $letters}}
         | (.deployer, .consumer) |= (
@@ -82,6 +82,21 @@ for kind in ceiling plain; do
     is "$(jq '[.permissions[] | .configure, .write, .read | length] |
         max <= 1024' permissions.json)" true "no pattern of $kind is too long"
 done
+
+# replay_grants FILE QUEUE: counts the operator's patterns that match its replay exchange
+replay_grants() {
+    local pattern
+    local -r name=lilyq.replay.$(printf %s "$2" | sha256sum | cut -c 1-16)
+    "$lilyq" permissions -q --role operator "$1" |
+        jq -r '.permissions[] | .configure, .write, .read' |
+        while IFS= read -r pattern; do grep -P -- "$pattern" <<<"$name"; done | wc -l
+}
+
+input=$root/tests/data/plan/documented/input.ini
+is "$(replay_grants "$input" orders.created) $(replay_grants "$input" orders.created.dlq.v2)" \
+    '3 3' 'an operator may use the replay exchanges of an entry'
+is "$(replay_grants "$input" other)" 0 'and no other'
+is "$(replay_grants plain.ini other)" 3 'unless their names make the patterns too long'
 
 # --- the command -----------------------------------------------------------------
 

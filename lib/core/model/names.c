@@ -195,6 +195,11 @@ static const char *digest_name(const char *prefix, const char *name,
     return lq_format(arena, "%s%.16s", prefix, digest);
 }
 
+const char *lq_replay_exchange_name(const char *queue, struct lq_arena *arena)
+{
+    return digest_name(LQ_REPLAY_EXCHANGE_PREFIX, queue, arena);
+}
+
 const char *lq_backup_name(const char *exchange, struct lq_arena *arena)
 {
     return digest_name(LQ_BACKUP_PREFIX, exchange, arena);

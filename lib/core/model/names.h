@@ -81,8 +81,7 @@ bool lq_event_id_valid(const char *text, size_t length);
 /* What precedes an owner's name in that of the exchange that holds its list. */
 #define LQ_OWNER_PREFIX "lilyq.owner."
 
-/* As LQ_ROAD_PREFIX, for messages that are replayed or restored without an
- * entry. */
+/* As LQ_ROAD_PREFIX, for messages that are replayed or restored. */
 #define LQ_REPLAY_EXCHANGE_PREFIX "lilyq.replay."
 
 /* Precedes the name of a replaced policy in that of its temporary copy. */
@@ -114,6 +113,9 @@ bool lq_name_is_road(const char *exchange);
 /* The name of the transfer exchange through which messages move to a queue. */
 const char *lq_transfer_exchange_name(const char *queue,
                                       struct lq_arena *arena);
+
+/* The name of the replay exchange of a queue; its length is fixed. */
+const char *lq_replay_exchange_name(const char *queue, struct lq_arena *arena);
 
 /* The name of the backup exchange of an exchange; its length is fixed. */
 const char *lq_backup_name(const char *exchange, struct lq_arena *arena);

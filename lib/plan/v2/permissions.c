@@ -91,6 +91,8 @@ static void add_letters(struct collector *collector,
 
     add(collector, LQ_CONFIGURE, lock);
     add(collector, LQ_READ, logical->dead_letter_queue);
+    /* to bind its replay exchange; the main queue has that from add_sight() */
+    add(collector, LQ_WRITE, logical->dead_letter_queue);
     add(collector, LQ_WRITE, logical->entry->exchange_name);
     if (logical->retry_exchange) {
         add(collector, LQ_WRITE, logical->retry_exchange);
@@ -384,6 +386,33 @@ static enum lq_status build_migrator(const struct lq_topology *topology,
     return status == LQ_OK ? check_size(&worst, LILYQ_MIGRATOR, diags) : status;
 }
 
+/*
+ * Adds the replay exchanges of the main and dead-letter queues. Their names are
+ * digests: if these make the pattern too long, it matches every such name.
+ */
+static struct lq_pattern with_replays(struct lq_pattern pattern,
+                                      const struct lq_topology *topology,
+                                      struct lq_arena *arena)
+{
+    struct lq_array names = {.item_size = sizeof(const char *)};
+    struct lq_pattern exact = pattern;
+
+    for (size_t i = 0; i < 2 * topology->logical_count; ++i) {
+        const struct lq_logical *const logical = &topology->logicals[i / 2];
+        const char *const name = lq_replay_exchange_name(
+            i % 2 ? logical->dead_letter_queue : logical->entry->name, arena);
+
+        lq_array_add(&names, &name, arena);
+    }
+    add_alternative(&exact, &names, "", arena);
+    if (exact.length <= LQ_PATTERN_MAX_LENGTH) {
+        return exact;
+    }
+    pattern.text = lq_format(arena, "%s|^lilyq\\.replay\\.", pattern.text);
+    pattern.length = strlen(pattern.text);
+    return pattern;
+}
+
 static enum lq_status build_exact(const struct lq_topology *topology,
                                   enum lilyq_role role, struct lq_diags *diags,
                                   struct lq_permissions *out)
@@ -397,7 +426,13 @@ static enum lq_status build_exact(const struct lq_topology *topology,
         status = check_names(&grants, diags);
     }
     for (unsigned i = 0; i < LQ_ACCESS_COUNT && status == LQ_OK; ++i) {
-        set_pattern(out, i, find_pattern(&grants.names[i], diags->arena),
+        const struct lq_pattern pattern =
+            find_pattern(&grants.names[i], diags->arena);
+
+        set_pattern(out, i,
+                    role == LILYQ_OPERATOR
+                        ? with_replays(pattern, topology, diags->arena)
+                        : pattern,
                     &worst);
     }
     return status == LQ_OK ? check_size(&worst, role, diags) : status;

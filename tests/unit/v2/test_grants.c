@@ -105,7 +105,7 @@ static void lets_an_operator_give_dead_letters_back_under_a_lock(void **state)
 {
     static const char *const want[] = {
         [LQ_CONFIGURE] = "lilyq.lock.q.dlq.v2 ",
-        [LQ_WRITE] = ("orders orders.dlx.v2 orders.retry.v2 q "
+        [LQ_WRITE] = ("orders orders.dlx.v2 orders.retry.v2 q q.dlq.v2 "
                       "q.retry.v2.1000ms q.retry.v2.2000ms "),
         [LQ_READ] = "q.dlq.v2 "};
     struct fixture *const fixture = *state;
@@ -153,7 +153,8 @@ static void uses_what_is_external_like_its_own(void **state)
         [LQ_CONFIGURE] = "", [LQ_WRITE] = "outer ", [LQ_READ] = ""};
     static const char *const operator[] = {
         [LQ_CONFIGURE] = "lilyq.lock.q.dlq.v2 ",
-        [LQ_WRITE] = "outer outer.dlx outer.retry.v2 q q.retry.v2.1000ms ",
+        [LQ_WRITE] = ("outer outer.dlx outer.retry.v2 q q.dlq.v2 "
+                      "q.retry.v2.1000ms "),
         [LQ_READ] = "q.dlq.v2 "};
     struct fixture *const fixture = *state;
     const struct lq_topology *const topology = plan_external(fixture);

@@ -18,9 +18,9 @@ rabbitmqctl set_permissions -p / lilyq-consumer \
 
 # operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
-    '^(lilyq\.lock\.(legacy\.orders\.dlq\.v2|orders\.dlq\.v2))\z' \
-    '^(legacy(\.(failed|orders(\.retry\.v2\.1000ms)?|retry\.v2))?|orders(\.(dlx\.v2|retry\.v2(\.1000ms)?))?)\z' \
-    '^(legacy\.orders\.dlq\.v2|orders\.dlq\.v2)\z'
+    '^(lilyq\.lock\.(legacy\.orders\.dlq\.v2|orders\.dlq\.v2))\z|^(lilyq\.replay\.(1c168adb00d208e4|8ac9625f707ccc87|cac17667cd20f7c6|efd4c5b4939dc902))\z' \
+    '^(legacy(\.(failed|orders(\.(dlq\.v2|retry\.v2\.1000ms))?|retry\.v2))?|orders(\.((dlq|dlx)\.v2|retry\.v2(\.1000ms)?))?)\z|^(lilyq\.replay\.(1c168adb00d208e4|8ac9625f707ccc87|cac17667cd20f7c6|efd4c5b4939dc902))\z' \
+    '^(legacy\.orders\.dlq\.v2|orders\.dlq\.v2)\z|^(lilyq\.replay\.(1c168adb00d208e4|8ac9625f707ccc87|cac17667cd20f7c6|efd4c5b4939dc902))\z'
 
 # viewer: counts and reads dead letters
 rabbitmqctl set_permissions -p / lilyq-viewer \

@@ -18,9 +18,9 @@ rabbitmqctl set_permissions -p / lilyq-consumer \
 
 # operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
-    '^(lilyq\.lock\.[ab]\.dlq\.v2)\z' \
-    '^([ab]|x(\.dlx\.v2)?)\z' \
-    '^([ab]\.dlq\.v2)\z'
+    '^(lilyq\.lock\.[ab]\.dlq\.v2)\z|^(lilyq\.replay\.(3e23e8160039594a|46969f3d50d9093b|ca978112ca1bbdca|da2f0edd4b64366c))\z' \
+    '^([ab](\.dlq\.v2)?|x(\.dlx\.v2)?)\z|^(lilyq\.replay\.(3e23e8160039594a|46969f3d50d9093b|ca978112ca1bbdca|da2f0edd4b64366c))\z' \
+    '^([ab]\.dlq\.v2)\z|^(lilyq\.replay\.(3e23e8160039594a|46969f3d50d9093b|ca978112ca1bbdca|da2f0edd4b64366c))\z'
 
 # viewer: counts and reads dead letters
 rabbitmqctl set_permissions -p / lilyq-viewer \

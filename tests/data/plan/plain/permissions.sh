@@ -18,9 +18,9 @@ rabbitmqctl set_permissions -p / lilyq-consumer \
 
 # operator: reads and replays dead letters
 rabbitmqctl set_permissions -p / lilyq-operator \
-    '^(lilyq\.lock\.audit\.dlq\.v2)\z' \
-    '^(audit(\.dlx\.v2)?)\z' \
-    '^(audit\.dlq\.v2)\z'
+    '^(lilyq\.lock\.audit\.dlq\.v2)\z|^(lilyq\.replay\.(1a6dd6b19ff7139e|b81f37a043a6f767))\z' \
+    '^(audit(\.(dlq|dlx)\.v2)?)\z|^(lilyq\.replay\.(1a6dd6b19ff7139e|b81f37a043a6f767))\z' \
+    '^(audit\.dlq\.v2)\z|^(lilyq\.replay\.(1a6dd6b19ff7139e|b81f37a043a6f767))\z'
 
 # viewer: counts and reads dead letters
 rabbitmqctl set_permissions -p / lilyq-viewer \
