@@ -33,7 +33,8 @@ static const struct option_row scan_option = {
 static const struct option_row fail_older_option = {
     .name = "fail-older",
     .metavar = "DURATION",
-    .help = "exit with 3 when one of these messages is older than this"};
+    .help = "exit with 3 when one of these messages is older than this, or "
+            "with 4 when its age is unknown"};
 static const struct option_row all_option = {
     .name = "all-queues",
     .help = "find every dead-letter queue of the vhost; needs no file"};
@@ -105,7 +106,7 @@ static enum exit_code judge_scans(const struct invocation *invocation)
     const size_t undated =
         info_count(invocation, LILYQ_INFO_UNDATED_SCAN_COUNT);
     const bool needed =
-        refused > 0 && option_text(invocation, &fail_older_option);
+        refused + undated > 0 && option_text(invocation, &fail_older_option);
 
     if (incomplete > 0) {
         report_error(
@@ -114,13 +115,13 @@ static enum exit_code judge_scans(const struct invocation *invocation)
             "the read failed",
             lq_counted(invocation->arena, incomplete, "dead-letter queue"));
     }
-    if (undated > 0 && option_text(invocation, &fail_older_option)) {
-        report_warning(invocation,
-                       "'--fail-older' could not check %s of unknown age; "
-                       "'--fail-above' counts every message",
-                       lq_counted(invocation->arena, undated, "message"));
+    if (needed && undated > 0) {
+        report_error(invocation,
+                     "'--fail-older' could not check %s of unknown age; "
+                     "'--fail-above' counts every message",
+                     lq_counted(invocation->arena, undated, "message"));
     }
-    if (needed) {
+    if (needed && refused > 0) {
         report_error(
             invocation,
             "'--fail-older' could not check %s, as reading was refused%s",

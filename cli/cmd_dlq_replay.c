@@ -30,7 +30,8 @@ static const struct option_row skip_refused_option = {
     .help = "leave out messages that a Lily consumer would refuse"};
 static const struct option_row fan_out_option = {
     .name = "allow-fan-out",
-    .help = "replay even if other queues get the messages, too"};
+    .help = "if the user may not bypass the entry's exchange, use it even if "
+            "other queues get the messages, too"};
 static const struct option_row no_consumer_option = {
     .name = "allow-no-consumer",
     .help = "replay even if nobody consumes the main queue"};
@@ -59,7 +60,7 @@ static const struct option_row canary_wait_option = {
     .name = "canary-wait",
     .metavar = "DURATION",
     .help = "how long to wait after the canary (by default, until the "
-            "broker's counts show that it was tried)"};
+            "management API shows that it was tried)"};
 static const struct option_row allow_refused_option = {
     .name = "allow-refused",
     .sets = LILYQ_OPTION_ALLOW_REFUSED,
@@ -141,8 +142,9 @@ const struct command cmd_dlq_replay = {
     .synopsis = "QUEUE [FILE...]",
     .summary = "send dead-lettered messages back to their consumer",
     .about =
-        "Publishes messages from the dead-letter queue of an entry to its main "
-        "exchange, as fresh events with the same ids and all their retries. A "
+        "Sends messages from the dead-letter queue of an entry to its main "
+        "queue alone, as fresh events with the same ids and all their retries. "
+        "A "
         "message leaves the dead-letter queue only after the broker has "
         "confirmed its replay and the journal says so. None is lost, however "
         "the run ends, and a copy beside the journal lets 'lilyq dlq restore' "

@@ -68,7 +68,8 @@ static const struct option_row after_option = {
     .help = "only messages that failed at that time or later"};
 static const struct option_row undated_option = {
     .name = "include-undated",
-    .help = "with --before or --after, also those of unknown age"};
+    .help = "with --before or --after, also those of unknown age; discard "
+            "--before needs it for an age marked with ~"};
 static const struct option_row min_attempt_option = {
     .name = "min-attempt",
     .kind = OPTION_NUMBER,

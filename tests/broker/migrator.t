@@ -11,8 +11,16 @@ queue orders.paid 'retry_attempts = 1' | sed 's/^\(retention.*\) = /&9/' >new.in
 new_vhost
 admin_url=amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}
 apply -q old.ini
-amqp-publish -u "$admin_url" -p -e orders -r orders.paid -b main
-amqp-publish -u "$admin_url" -p -e orders.dlx.v2 -r orders.paid -b dead
+# Without the management API, these leave a replay exchange on each queue.
+for body in main dead; do
+    amqp-publish -u "$admin_url" -p -e orders.dlx.v2 -r orders.paid -b $body
+done
+for command in 'discard --journal gone.jsonl orders.paid' 'restore gone.jsonl' \
+    'replay --allow-refused --limit 1 orders.paid'; do
+    read -ra words <<<"$command"
+    run "$lilyq" dlq "${words[@]}" old.ini --yes --url "$url"
+    exits 0 "dlq ${words[0]} precedes the migration"
+done
 mapfile -t patterns < <("$lilyq" permissions --role migrator new.ini |
     jq -r '.permissions[0] | .configure, .write, .read')
 new_user migrator "${patterns[@]}"

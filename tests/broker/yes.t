@@ -31,12 +31,11 @@ is "$err" '' 'which -q keeps silent'
 dlq replay -m --yes --expect 3 orders
 exits 4 'where there is no question, it does not allow a queue without consumers'
 has "$err" "queue 'orders' has no consumer" 'for that reason'
-declare_queue spy '{"durable":true}'
-api POST "bindings/$vhost/e/orders/q/spy" '{"routing_key":"orders"}'
+api DELETE "bindings/$vhost/e/orders/q/orders/orders"
 dlq replay -m --yes orders
 exits 4 'it does not allow what no question offers'
-has "$err" "queue 'spy' would get the messages as well" 'such as copies'
-api DELETE "queues/$vhost/spy"
+has "$err" "it is not bound to exchange 'orders'" 'such as retries that reach no queue'
+api POST "bindings/$vhost/e/orders/q/orders" '{"routing_key":"orders"}'
 dlq replay -m --yes orders
 exits 0 'it answers for replay'
 has "$err" 'no consumer' 'which names a queue without consumers'

@@ -214,8 +214,7 @@ class Trial:
             options = advice_of(result)
             taken = scenario.backlog + scenario.retries
             if not options and scenario.unit == "messages" and taken >= plans.BOUND * 3 // 4:
-                # lilyq leaves the last quarter to publishers, but the user may take it
-                options = ["--limit", str(plans.BOUND - taken)]
+                return  # lilyq leaves the last quarter to publishers
             if not options and scenario.way == "plain" and scenario.unit == "bytes":
                 return  # lilyq names no number of messages that fit a bound in bytes
             broker.wait_until(lambda: self.vhost.ready(self.dlq) == scenario.dead_letters,

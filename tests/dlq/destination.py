@@ -13,12 +13,13 @@ import uuid
 import pika
 
 from harness import broker, relay
-from harness.shop import AMQP, API, BOTH, run_cases, validate
+from harness.shop import AMQP, API, BOTH, api_option, run_cases, validate
 from harness.worker import working
 
 DLQ, BUCKET, QUICK_BUCKET = "jobs.dlq.v2", "jobs.retry.v2.300000ms", "jobs.retry.v2.1000ms"
 REPLAY = "dlq replay --yes --spend-delivery"
 FILLS = "may take more than three quarters of its limit"
+CROWDS = "would be over three quarters full"
 
 
 def deploy(shop, kind="classic", messages=100, size=1 << 30, delay=300000):
@@ -33,11 +34,11 @@ def deploy(shop, kind="classic", messages=100, size=1 << 30, delay=300000):
     shop.run("apply" if shop.managed else "apply --no-policies")
 
 
-def put_events(shop, count, queue=DLQ, body="dead"):
+def put_events(shop, count, queue=DLQ, body="dead", headers=None):
     for _ in range(count):
         shop.channel.basic_publish("", queue, body, pika.BasicProperties(headers={
             "x-lily-event-id": str(uuid.uuid4()), "x-lily-schema-version": "1",
-            "x-lily-content-kind": "json"}))
+            "x-lily-content-kind": "json", **(headers or {})}))
 
 
 def finish(process, status):
@@ -65,36 +66,172 @@ def printed_command(messages):
     return messages.splitlines()[-1].split(maxsplit=1)[1]
 
 
+def restrict_to_operator(shop, replay_exchanges=True):
+    operator = json.loads(subprocess.check_output(
+        [os.environ["LILYQ"], "permissions", "-q", "--role", "operator"],
+        cwd=shop.directory))["permissions"][0]
+    shop.restrict(**{
+        access: operator[access] if replay_exchanges else operator[access].split("|^(lilyq")[0]
+        for access in ("configure", "write", "read")})
+
+
+def add_neighbour(shop):
+    """Deploy the entry, and let `mail` share the routes to its main and dead-letter queues."""
+    deploy(shop)
+    shop.channel.queue_bind("mail", "work", "job.v1")
+    shop.channel.queue_bind("mail", "work.dlx.v2", "jobs")
+
+
+def replays_and_restores_to_the_own_queue_alone(shop):
+    add_neighbour(shop)
+    put_events(shop, 3)
+    restrict_to_operator(shop)
+    shop.run("dlq discard --yes --spend-delivery jobs --journal gone")
+    shop.run("dlq restore --yes gone")
+    assert shop.counts(DLQ, "mail") == [3, 0]
+    shop.run(f"{REPLAY} jobs --limit 1")
+    shop.run(f"{REPLAY} jobs --allow-fan-out")
+    assert [method.routing_key for method, _, _ in shop.take("jobs")] == ["job.v1"] * 3
+    assert shop.counts(DLQ, "mail") == [0, 0]
+
+
+def continues_without_a_bucket_that_feeds_a_neighbour(shop):
+    add_neighbour(shop)
+    put_events(shop, 1, headers={"x-retry-count": 1})
+    shop.run(f"{REPLAY} jobs --continue")
+    (_, properties, _), = shop.take("jobs")
+    assert properties.headers["x-retry-count"] == 1
+    assert shop.counts(BUCKET, "mail") == [0, 0]
+
+
+def refuses_a_user_who_cannot_bypass_a_neighbour(shop):
+    add_neighbour(shop)
+    put_events(shop, 3)
+    restrict_to_operator(shop, replay_exchanges=False)
+    shop.run("dlq discard --yes --spend-delivery jobs --limit 1 --journal gone")
+    commands = "dlq restore --yes gone", f"{REPLAY} jobs"
+    for command in commands:
+        shop.run(command, 4, "grant what 'lilyq permissions --role operator' prints")
+    assert shop.counts(DLQ, "jobs", "mail") == [2, 0, 0]
+    shop.run(f"{REPLAY} jobs --limit 1 --allow-fan-out")
+    restrict_to_operator(shop)
+    for command in commands:
+        shop.run(command)
+    assert shop.counts(DLQ, "jobs", "mail") == [0, 3, 1]
+
+
+def needs_no_replay_exchange_if_the_api_shows_no_neighbour(shop):
+    deploy(shop)
+    put_events(shop, 2)
+    restrict_to_operator(shop, replay_exchanges=False)
+    shop.run(f"{REPLAY} jobs", 4, "or use '--management-url'")
+    shop.run(f"{REPLAY} jobs {api_option()}")
+    assert [method.exchange for method, _, _ in shop.take("jobs")] == ["work"] * 2
+
+
+def restores_by_name_without_a_replay_exchange(shop):
+    add_neighbour(shop)
+    put_events(shop, 2)
+    shop.run("dlq discard --yes jobs --journal gone")
+    shop.restrict(configure="^(jobs|lilyq.lock)")
+    shop.run("dlq restore --yes gone")
+    assert shop.counts(DLQ, "mail") == [2, 0]
+
+
+def pushes_out_nothing_under_an_unseen_policy(shop):
+    broker.api("PUT", f"policies/{shop.vhost.name}/short",
+               {"pattern": "^mail$", "definition": {"max-length": 4}})
+    shop.put(5)
+    shop.run("dlq export --dlq dead --output-file export")
+    shop.replay("--yes --to-queue mail --limit 2")
+    says = "holds 2 messages, which the run pushes out if a policy limits its length"
+    shop.replay("--yes --to-queue mail", 4, says)
+    shop.run("dlq restore --yes --dlq mail export", 4, says)
+    shop.replay(f"--yes --to-queue mail {api_option()}", 4, "has room for 2 messages")
+    shop.replay(f"--yes --to-queue mail {api_option()} --limit 2 --allow-unroutable")
+    assert len(shop.take("mail")) == 4
+    shop.replay("--yes --to-queue mail")
+    assert shop.counts("dead", "mail") == [0, 1]
+
+
+def undoes_a_discard_only_into_the_room_that_it_left(shop):
+    shop.put(4)
+    shop.run("dlq discard --yes --dlq dead --limit 2 --journal gone")
+    shop.run("dlq restore -n gone", 3)
+    shop.put()
+    shop.run("dlq restore --yes gone", 4, "use '--management-url'")
+    shop.run(f"dlq restore --yes gone {api_option()}")
+    assert shop.counts("dead") == [5]
+
+
+def trusts_the_overflow_of_a_classic_queue_only(shop):
+    shop.put(2)
+    for kind, status in ("classic", 0), ("quorum", 4):
+        shop.declare(kind, queue_type=kind, overflow="reject-publish")
+        shop.put(1, kind)
+        shop.replay(f"--yes --to-queue {kind} --limit 1", status)
+    assert shop.counts("dead", "classic", "quorum") == [1, 2, 1]
+
+
+def leaves_messages_of_a_doubtful_age_in_a_discard(shop):
+    shop.channel.basic_publish("", "dead", "old, but may have just failed",
+                               pika.BasicProperties(timestamp=1000000000))
+    shop.put(headers={"x-lilyq-failed-at": 1000000000})
+    discard = "dlq discard --yes --dlq dead --before 1d"
+    shop.run(discard, says="left out 1 message of unknown age; '--include-undated'")
+    assert shop.counts("dead") == [1]
+    shop.run(f"{discard} --include-undated", says="may have failed later")
+    assert shop.counts("dead") == [0]
+
+
 def counts_the_retries_of_an_entry(shop):
     deploy(shop, messages=10)
     put_events(shop, 8)
     put_events(shop, 3, BUCKET)
-    operator = json.loads(subprocess.check_output(
-        [os.environ["LILYQ"], "permissions", "-q", "--role", "operator"],
-        cwd=shop.directory))["permissions"][0]
     says = "up to 3 more messages by dead-lettering, so it has room for 7 messages, not for 8"
     shop.run(f"{REPLAY} --dlq {DLQ}", 4, says)
     shop.run("dlq export jobs --output-file export")
     shop.run("dlq restore --yes --dlq jobs export", 4, says)
-    shop.restrict(**{access: operator[access] for access in ("configure", "write", "read")})
+    restrict_to_operator(shop)
     shop.run(f"{REPLAY} jobs", 4, says)
-    shop.run(f"{REPLAY} jobs --limit 7 --wait-for-room", says=FILLS)
-    assert shop.counts(DLQ, "jobs") == [1, 7]
+    shop.run(f"{REPLAY} jobs --limit 7 --wait-for-room", 4, CROWDS)
+    shop.run(f"{REPLAY} jobs --limit 4")
+    assert shop.counts(DLQ, "jobs") == [4, 4]
+
+
+def leaves_waiting_retries_room_beside_publishers(shop):
+    deploy(shop, messages=20)
+    put_events(shop, 16)
+    shop.run(f"{REPLAY} jobs -n", 3, FILLS)
+    put_events(shop, 3, BUCKET)
+    refusal = messages_of(shop, f"{REPLAY} jobs", 4)
+    assert CROWDS in refusal and "'--limit 12'" in refusal and FILLS not in refusal, refusal
+    assert shop.counts(DLQ, "jobs") == [16, 0]
+    shop.run(printed_command(refusal))
+    assert shop.counts(DLQ, "jobs") == [4, 12]
+    shop.run(f"{REPLAY} jobs", 4, "try again when consumers have made room")
+    may_work = threading.Event()
+    put_events(shop, 1, "jobs")
+    with working(shop.vhost, "jobs", lambda *_: may_work.wait(broker.PATIENCE), prefetch=1):
+        refusal = messages_of(shop, f"{REPLAY} jobs", 4)
+        may_work.set()
+        assert "'--wait-for-room' leaves room" in refusal, refusal
+        shop.run(printed_command(refusal), says="replayed 4 messages")
 
 
 def advises_a_limit_that_leaves_room_for_publishers(shop):
     deploy(shop, messages=20)
     put_events(shop, 30)
     put_events(shop, 6, BUCKET)
-    shop.run(f"{REPLAY} jobs -n --limit 10", 3,
-             "retries are lost if publishers then fill it; '--limit 9' leaves room")
+    shop.run(f"{REPLAY} jobs -n --limit 10", 4,
+             "loses messages if publishers then fill it; '--limit 9' leaves room")
     refusal = messages_of(shop, f"{REPLAY} jobs", 4)
     assert "delayed for up to 5 min" in refusal and FILLS not in refusal, refusal
     assert FILLS not in messages_of(shop, printed_command(refusal))
     assert shop.counts(DLQ, "jobs") == [21, 9]
     assert "--limit " not in messages_of(shop, f"{REPLAY} jobs", 4)
     shop.run("dlq export jobs --limit 1 --output-file export")
-    shop.run("dlq restore --yes --dlq jobs export", says=FILLS)
+    shop.run("dlq restore --yes --dlq jobs export", 4, CROWDS)
 
 
 def advises_one_limit_for_all_destinations_and_bytes(shop):
@@ -155,7 +292,7 @@ def says_what_ends_the_wait_at_a_queue_that_rejects(shop):
 def works_without_a_permission_on_the_buckets(shop):
     deploy(shop, messages=10)
     put_events(shop, 8)
-    shop.restrict(configure="^lilyq", write="^(work.*|jobs)$", read="dlq")
+    shop.restrict(configure="^lilyq", write="^(work.*|jobs|lilyq.*)$", read="dlq|^lilyq")
     shop.run(f"{REPLAY} jobs")
     assert shop.counts(DLQ, "jobs") == [0, 8]
 
@@ -165,8 +302,8 @@ def counts_the_bytes_of_retries(shop):
     put_events(shop, 8, body="x" * 100)
     put_events(shop, 3, BUCKET, "x" * 100)
     shop.run(f"{REPLAY} jobs", 4, "up to 300 bytes by dead-lettering, so it has no room for 800")
-    shop.run(f"{REPLAY} jobs -n --limit 5", 3, "'--limit 4' leaves room")
-    shop.run(f"{REPLAY} jobs --limit 7", says="" if shop.managed else "cannot count the bytes")
+    shop.run(f"{REPLAY} jobs -n --limit 5", 4, "'--limit 4' leaves room")
+    shop.run(f"{REPLAY} jobs --limit 4", says="" if shop.managed else "cannot count the bytes")
 
 
 def takes_no_backlog_for_as_large_as_a_small_replay(shop):
@@ -284,10 +421,10 @@ def stops_for_retries_that_come_during_the_run(shop):
         put_events(shop, 4, BUCKET)
         process.send_signal(signal.SIGCONT)
         assert "gets 4 more by dead-lettering; stopping" in finish(process, 5)
-    assert shop.counts(DLQ, "jobs") == [3, 6]
+    assert shop.counts(DLQ, "jobs") == [6, 3]
 
 
-def warns_when_retries_come_during_the_run(shop):
+def stops_a_run_that_would_just_fit_beside_new_retries(shop):
     deploy(shop, messages=10)
     put_events(shop, 5)
     with shop.start(f"{REPLAY} jobs --canary 1 --canary-wait 10s") as process:
@@ -295,7 +432,8 @@ def warns_when_retries_come_during_the_run(shop):
         process.send_signal(signal.SIGSTOP)
         put_events(shop, 4, BUCKET)
         process.send_signal(signal.SIGCONT)
-        assert FILLS in finish(process, 0)
+        assert "stopping to leave room" in finish(process, 5)
+    assert shop.counts(DLQ, "jobs") == [2, 3]
 
 
 def waits_well_below_the_bound(shop):
@@ -353,16 +491,15 @@ def advises_no_fixed_wait_after_a_canary_came_back(shop):
             assert messages.endswith("once the cause of the failures is fixed\n"), messages
 
 
-def warns_of_a_canary_without_the_management_api(shop):
+def refuses_a_canary_that_it_cannot_watch(shop):
     deploy(shop)
     put_events(shop, 3)
-    warning = "the canary can miss"
-    for options, misses in ("1", not shop.managed), ("3", False), ("1 --canary-wait 1s", False):
-        assert (warning in messages_of(shop, f"{REPLAY} jobs -n --canary {options}", 3)) == misses
-    with shop.start(f"{REPLAY} jobs --canary 1 --expect 3 --allow-no-consumer") as process:
-        assert (warning in await_notice(process, "replayed 1 message")) != shop.managed
-        process.terminate()
-        process.communicate()
+    shop.run(f"{REPLAY} jobs -n --canary 3", 3)
+    shop.run(f"{REPLAY} jobs -n --canary 1 {api_option()}", 3)
+    shop.run(f"{REPLAY} jobs --canary 1", 4, "or a '--canary-wait' that covers all attempts")
+    assert shop.counts(DLQ, "jobs") == [3, 0]
+    shop.run(f"{REPLAY} jobs --canary 1 --canary-wait 1s")
+    assert shop.counts(DLQ, "jobs") == [0, 3]
 
 
 def waits_out_an_outage_of_the_management_api(shop):
@@ -384,7 +521,9 @@ def waits_out_an_outage_of_the_management_api(shop):
 
 def takes_a_fixed_wait_for_the_canary_of_a_selection(shop):
     shop.put(3)
-    shop.replay("-n --to-queue mail --canary 1 --save-selection saved", 3)
+    shop.replay("-n --to-queue mail --canary 1 --save-selection saved --allow-unroutable "
+                + api_option(), 3)
+    shop.replay("--selection saved", 4, "'--canary-wait'")
     shop.replay("--selection saved --canary-wait 1s", says="waiting 1 s")
 
 
@@ -423,7 +562,8 @@ def sees_a_canary_in_the_dead_letter_queue_of_its_entry(shop):
     deploy(shop)
     put_events(shop, 5, "dead")
     with working(shop.vhost, "jobs", lambda channel, _, body: channel.basic_publish("", DLQ, body)):
-        report = shop.replay("--yes --to-queue jobs --canary 2", 5, f"'{DLQ}' has grown")
+        wait = "" if shop.managed else "--canary-wait 5m"
+        report = shop.replay(f"--yes --to-queue jobs --canary 2 {wait}", 5, f"'{DLQ}' has grown")
     assert (report["stop"], report["left"]) == ("bounced", 3)
 
 
@@ -493,8 +633,18 @@ CASES = {
     waits_out_an_outage_of_the_management_api: API,
     finishes_an_interrupted_canary_with_a_fixed_wait: API,
     advises_no_fixed_wait_after_a_canary_came_back: API,
-    warns_when_retries_come_during_the_run: AMQP,
-    warns_of_a_canary_without_the_management_api: BOTH,
+    stops_a_run_that_would_just_fit_beside_new_retries: AMQP,
+    refuses_a_canary_that_it_cannot_watch: AMQP,
+    replays_and_restores_to_the_own_queue_alone: BOTH,
+    continues_without_a_bucket_that_feeds_a_neighbour: BOTH,
+    refuses_a_user_who_cannot_bypass_a_neighbour: BOTH,
+    needs_no_replay_exchange_if_the_api_shows_no_neighbour: AMQP,
+    restores_by_name_without_a_replay_exchange: BOTH,
+    pushes_out_nothing_under_an_unseen_policy: AMQP,
+    undoes_a_discard_only_into_the_room_that_it_left: AMQP,
+    trusts_the_overflow_of_a_classic_queue_only: AMQP,
+    leaves_messages_of_a_doubtful_age_in_a_discard: AMQP,
+    leaves_waiting_retries_room_beside_publishers: BOTH,
     advises_a_limit_that_leaves_room_for_publishers: BOTH,
     advises_one_limit_for_all_destinations_and_bytes: API,
     counts_a_shared_delay_only_if_a_key_leads_to_the_destination: API,

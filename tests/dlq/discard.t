@@ -43,7 +43,7 @@ for kind in classic quorum; do
 lilyq: nothing restored" 'and that is all there is to say'
     dlq restore --expect 5 gone.jsonl
     exits 4 "$type: a restore counts, too"
-    dlq restore --expect 6 -o json gone.jsonl
+    dlq restore -m --expect 6 -o json gone.jsonl
     exits 0 "$type: the letters are given back"
     is "$(jq -c '[.verb, .from, .to, .letters.done]' <<<"$out")" \
         '["restore","gone.jsonl","orders.dlq.v2",6]' 'and reported'
@@ -72,14 +72,14 @@ lilyq: nothing restored" 'and that is all there is to say'
     exits 2 "$type: an export may have letters of several entries"
     has "$err" "mixed.jsonl:2: the message is not of the same entry as the first: name the entry for all of them with '--queue'" \
         'and the program says how to name one'
-    dlq restore --expect 4 all.jsonl
+    dlq restore -m --expect 4 all.jsonl
     exits 0 "$type: letters are restored from an export, too"
     is "$(letters)" "$before" 'as they were'
     run "$lilyq" dlq verify
     exits 0 "$type: the audit is whole"
 
     sed 's/"vhost":"[^"]*"/"vhost":"elsewhere"/' gone.jsonl >other.jsonl
-    dlq restore -n other.jsonl
+    dlq restore -m -n other.jsonl
     exits 3 "$type: letters may go to another virtual host"
     has "$err" "has messages of vhost 'elsewhere', which go to vhost '" 'which is said'
     dlq discard -m --resume other.jsonl orders

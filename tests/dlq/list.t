@@ -55,7 +55,8 @@ for way in '' -m; do
     like "$err" "; 3 missing" 'and are counted'
 done
 
-apply -q --no-policies # so the quorum queue has the broker's default delivery limit
+# Without policies, the quorum queue has the broker's default delivery limit.
+apply -q --no-policies --ignore LQ044
 exits 0 'all is declared'
 list -m -o json
 is "$(figures missing ready unacknowledged)" \
@@ -168,7 +169,7 @@ url=$user_url list # one more login: what was before it is in the log when it is
 for ((tries = 0; tries < patience * 10 && $(logins) < 3; tries++)); do pause 0.1; done
 is "$(logins)" 3 'by the same two connections in all queues'
 list -m --scan 100 --fail-older 3d
-exits 0 'no letter is older than three days'
+exits 4 'no letter is known to be older than three days'
 is "$(grep -oE '(OLDEST|~).*[^ ]' <<<"$out" | sed -E 's/ +/ /g')" 'OLDEST REASONS
 ~2 d 2 h CARD_DECLINED 3, OUT_OF_STOCK 2
 ~2 d 2 h CARD_DECLINED 3, OUT_OF_STOCK 2' 'and the table shows the age of the oldest'
@@ -176,8 +177,10 @@ list -m --scan 100 --fail-older 2d
 exits 3 'an alarm is raised by a letter that is too old'
 has "$err" "use '--fail-above' instead" "Lily's users are pointed to the alarm by count"
 list -m --scan 1 --fail-older 1h
-exits 0 'but not by one that does not say how old it is'
-has "$err" "warning: '--fail-older' could not check 2 messages of unknown age" 'which gets a warning'
+exits 4 'one that does not say how old it is has another status'
+has "$err" "lilyq: '--fail-older' could not check 2 messages of unknown age" 'and an error'
+list -m --scan 1 --fail-above 5
+exits 0 'whose advice works'
 for name in orders.created orders.paid; do
     is "$(take "$name.dlq.v2" | jq -r '.body' | paste -sd ' ')" \
         "$(jq -r '.message.body' sent | paste -sd ' ')" \

@@ -4,7 +4,7 @@ import json
 import sys
 
 from harness import broker
-from harness.shop import AMQP, API, BOTH, ROOT, run_cases, validate
+from harness.shop import AMQP, API, BOTH, api_option, ROOT, run_cases, validate
 
 REPLAY = "dlq replay --dlq dead --allow-no-consumer"
 
@@ -121,8 +121,8 @@ def discards_and_restores(shop):
     assert len([validate(line, "letter") for line in shop.lines("export")]) == 4
     shop.run("dlq discard --dlq dead --expect 4 --journal journal")
     assert shop.counts() == [0, 0, 0]
-    for file in "journal", "export":
-        shop.run(f"dlq restore --expect 4 {file}")
+    for arguments in "journal", f"export {api_option()}":
+        shop.run(f"dlq restore --expect 4 {arguments}")
     assert shop.counts("dead", "observer") == [8, 0]
     shop.replay("--expect 2")
     assert [method.routing_key for method, _, _ in shop.take("billing")] == ["order.created"] * 2
@@ -174,7 +174,7 @@ def pushes_no_message_out_of_a_full_queue(shop):
         broker.api("PUT", f"policies/{shop.vhost.name}/short",
                    {"pattern": "^mail$", "definition": {"max-length": 1}})
         shop.replay("--expect 3 --to-queue mail", 4, "drops its oldest")
-    shop.replay("--expect 2 --limit 2 --to-queue classic")
+    shop.replay(f"--expect 2 --limit 2 --to-queue classic {api_option()}")
     assert shop.counts("dead", "classic") == [1, 3]
 
 

@@ -280,7 +280,9 @@ def sees_an_exclusive_queue_on_the_route_of_an_entry(shop):
     shop.put(1, "jobs.dlq.v2")
     shop.channel.queue_declare("tap", exclusive=True)
     shop.channel.queue_bind("tap", "work", "jobs")
-    shop.run("dlq replay jobs -n", 4, "'--allow-fan-out'")
+    shop.run("dlq replay jobs --yes --allow-refused")
+    assert shop.counts("jobs") == [1] and not shop.take("tap")
+    shop.put(1, "jobs.dlq.v2")
     shop.channel.queue_unbind("jobs", "work", "jobs")
     shop.run("dlq replay jobs -n --allow-fan-out", 4, "it is not bound")
 

@@ -147,6 +147,7 @@ def restores_a_replay_from_its_copy(shop):
     shop.run("dlq restore -n j", 2, f"{copy.name}:1")
     copy.write_text("")
     shop.run("dlq restore -n j", 2, "lacks 3 replayed messages")
+    shop.take("mail")
     assert shop.replay("--expect 1 --no-copy --journal k")["copy"] is None
     shop.run("dlq restore -n k", 2, ".copy' is not there")
 

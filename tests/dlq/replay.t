@@ -25,7 +25,7 @@ refuses() {
     exits 4 "$type: what speaks against a replay is found first"
     has "$err" 'found 4 messages instead of 3' 'such as another number of letters'
     has "$err" "queue 'orders' would get no message" 'a binding that is missing'
-    has "$err" "queue 'spy' would get the messages as well" 'one that is too many'
+    hasnt "$err" spy 'but not one that is too many'
     has "$err" "queue 'orders' has no consumer" 'nobody who consumes'
     has "$err" '1 of 4 messages would be refused again by a Lily consumer, the first because x-lily-event-id is missing' \
         'letters that help nobody'
@@ -36,12 +36,12 @@ refuses() {
     dlq replay -m --expect 4 orders small.ini
     hasnt "$err" 'has room for' "$type: a limit that is only planned does not count"
 
-    # without the management API, the broker says it when it is too late for one
     dlq replay --spend-delivery --expect 3 --skip-refused --allow-no-consumer --max-replays 4 orders
-    exits 0 "$type: over AMQP, the letters go where the exchange sends them"
+    exits 0 "$type: over AMQP, the letters are replayed"
     has "$err" 'left 1 message in orders.dlq.v2 that a Lily consumer would refuse again' \
         'but for those that help nobody'
-    is "$(numbers spy)" '1 2 3' 'which nobody could know'
+    is "$(numbers orders)/$(numbers spy)" '1 2 3/' 'to their own queue alone'
+    api DELETE "queues/$vhost/orders/contents"
     api DELETE "queues/$vhost/spy"
     api DELETE "queues/$vhost/orders.dlq.v2"
     apply -q --no-policies
@@ -51,7 +51,9 @@ refuses() {
 stops() {
     fill 3
     api DELETE "bindings/$vhost/e/orders/q/orders/orders"
-    dlq replay --spend-delivery --expect 3 --window 1 --allow-no-consumer orders
+    allow "$BROKER_USER" '^(orders|lilyq.lock)' '.*' '.*' # but no replay exchange
+    dlq replay --spend-delivery --expect 3 --window 1 --allow-no-consumer --allow-fan-out orders
+    allow "$BROKER_USER" '.*' '.*' '.*'
     exits 5 "$type: a letter that no queue takes stops it"
     has "$err" 'no queue takes the messages (NO_ROUTE)' 'and it says so'
     has "$(cat lilyq-replay-*)" '"fate":"returned","first":1,"last":1' 'as the journal does'

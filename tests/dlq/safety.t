@@ -77,7 +77,7 @@ policy alternate '^orders$' '{"alternate-exchange":"amq.fanout"}'
 dlq replay -m --expect 3 --allow-no-consumer orders
 exits 4 'a replay into an alternate exchange is refused'
 dlq replay --expect 3 --allow-no-consumer orders
-has "$err" "queue 'orders' has not grown" 'or, over AMQP alone, reported'
+is "$(messages await orders 3) $(messages await other 0)" '3 0' 'over AMQP alone, it is bypassed'
 
 new_queue $dead.lilyq-migrate classic
 messages put $dead.lilyq-migrate 2
@@ -218,7 +218,7 @@ has "$err" 'deletes messages after 1000 ms' 'messages are not replayed just to e
 sed -i 's/main_max_messages.*/main_max_messages = 2/' lilyq.ini
 api DELETE "queues/$vhost/orders"
 apply -q
-dlq replay --expect 3 --allow-no-consumer --continue --wait-for-room orders
+dlq replay -m --expect 3 --allow-no-consumer --continue --wait-for-room orders
 has "$err" 'cannot wait for room' 'nor through buckets to a queue without room'
 
 begin quorum

@@ -26,6 +26,11 @@ def validate(document, name):
     return document
 
 
+def api_option():
+    """Return the option that gives one command the management API."""
+    return f"--management-url http://{broker.HOST}:{broker.setting('API_PORT')}"
+
+
 class Shop:
     """The queues `billing` and `mail` subscribe to the same events, and share `dead`."""
 

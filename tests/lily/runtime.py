@@ -107,6 +107,24 @@ def dead_letters_are_replayed(service, ownership, queue_type):
     assert len({(each["n"], each["event"]) for each in service.attempts()}) == 2, "a new event id"
 
 
+def a_replay_bypasses_a_neighbour(service, api):
+    service.write(lily.entry(retry_attempts=1, retry_backoff_millis=100))
+    service.lilyq("apply")
+    service.start_consumers()
+    dead = service.start_publisher().publish(permanent=True)
+    await_dead_letters(service, 1)
+    service.vhost.channel.queue_declare("audit", durable=True)
+    service.vhost.channel.queue_bind("audit", "orders", service.entries[0]["routing_key"])
+
+    service.mended.touch()
+    service.restrict("operator", "management")
+    if api == "without the API":
+        del service.environment["LILYQ_MANAGEMENT_URL"]
+    service.lilyq("dlq", "replay", lily.CREATED, "--yes")
+    service.await_done([dead])
+    assert service.vhost.ready("audit") == 0
+
+
 def policies_in_force(service):
     """Return by queue the name of its policy and that policy's keys."""
     path = f"queues/{service.vhost.name}?columns=name,policy,effective_policy_definition"
@@ -271,6 +289,7 @@ OWNERSHIPS, TYPES = ("managed", "external"), ("classic", "quorum")
 CASES = [
     *((a_newcomer_needs_no_option, files) for files in ("with lily.toml alone", "with init")),
     *((dead_letters_are_replayed, each, kind) for each in OWNERSHIPS for kind in TYPES),
+    *((a_replay_bypasses_a_neighbour, api) for api in ("with the API", "without the API")),
     *((the_verdict_holds_at_each_bound, kind) for kind in TYPES),
     (an_empty_exchange_or_key_is_refused,),
     *((printed_permissions_suffice, each) for each in OWNERSHIPS),

@@ -259,8 +259,10 @@ static enum lq_status read_choice(struct lq_dlq_job *job)
     enum lq_status status = LQ_OK;
 
     if (!lq_job_has_list(job)) {
-        return lq_select_read(job->options.letters, &job->filters,
-                              lq_unix_millis(), diags, &job->select);
+        status = lq_select_read(job->options.letters, &job->filters,
+                                lq_unix_millis(), diags, &job->select);
+        job->select.needs_proof = job->verb == LQ_VERB_DISCARD;
+        return status;
     }
     status = job->selection ? lq_selection_load(job)
                             : lq_resume_open(&job->resume, job->options.resume,
@@ -767,6 +769,7 @@ static enum lq_status decide(struct lq_dlq_job *job)
     if (job->browse.ready > report->waiting) {
         report->waiting = (size_t)job->browse.ready; /* its leader is back */
     }
+    job->run.length = report->waiting;
     report->chosen = job->browse.chosen.count;
     report->refused = job->options.skip_refused ? job->refused : 0;
     summarize(job);

@@ -92,6 +92,9 @@ enum lq_status lq_journal_create(struct lq_journal *journal, const char *path,
     }
     if (options) {
         header = lq_json_with(header, "options", options);
+    } else if (run->length > 0) {
+        header =
+            lq_json_with(header, "queue_length", lq_json_unsigned(run->length));
     }
     if (status != LQ_OK) {
         json_decref(header);
@@ -162,6 +165,7 @@ static bool take_run(struct lq_past *past, const json_t *line,
         }
         *member_of(&past->run, i) = *text ? lq_strdup(arena, text) : NULL;
     }
+    past->run.length = count_of(line, "queue_length");
     past->header = lq_json_keep(json_deep_copy(line), arena);
     return true;
 }

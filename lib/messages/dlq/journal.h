@@ -21,6 +21,7 @@ struct lq_run {
     const char *broker; /* "host:5672" */
     const char *vhost;
     const char *broker_user; /* NULL: the user of the client's certificate */
+    size_t length; /* of the dead-letter queue before the run; 0: unknown */
 };
 
 /*

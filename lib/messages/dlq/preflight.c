@@ -5,7 +5,6 @@
 #include "core/base/shell.h"
 #include "core/base/text.h"
 #include "core/policy/risk.h"
-#include "messages/dlq/attempts.h"
 #include "messages/transfer/inspect.h"
 #include "messages/transfer/room.h"
 
@@ -149,6 +148,13 @@ static void check_pace(struct lq_dlq_job *job, size_t count)
                "'%s', or use '--rate max'",
                counted(job, count), option);
     }
+    if (pace.canary > 0 && pace.canary < count && job->canary_millis == 0 &&
+        !job->session.management) {
+        REFUSE(job, NULL,
+               "only the management API shows when the canary has been tried: "
+               "use '--management-url', or a '--canary-wait' that covers all "
+               "attempts and their delays");
+    }
     pace.per_second = (double)rate;
     if (millis > hold) {
         REFUSE(job, lq_pace_millis(&pace, count) <= hold ? option : NULL,
@@ -160,71 +166,47 @@ static void check_pace(struct lq_dlq_job *job, size_t count)
     }
 }
 
-/* A fixed wait does not depend on what the run can count. */
-static void warn_of_canary(const struct lq_dlq_job *job, size_t count)
-{
-    if (job->options.canary == 0 || job->options.canary >= count ||
-        job->canary_millis > 0 || job->session.management) {
-        return;
-    }
-    lq_warning(
-        job->session.diags, NULL,
-        "without the management API, the canary can miss failures if "
-        "the consumer needs more than %d seconds for the messages that "
-        "it holds, or uses a delay queue that belongs to no entry; use "
-        "'--management-url', or a '--canary-wait' that covers all attempts",
-        LQ_UNSEEN_HANDLING_MILLIS / 1000);
-}
-
-static void report_fan_out(struct lq_dlq_job *job,
-                           const struct lq_destination *other)
-{
-    if (job->verb == LQ_VERB_RESTORE) {
-        lq_warning(
-            job->session.diags, NULL,
-            "'%s' gets the messages as well: it is bound to exchange '%s'",
-            other->queue->name, other->binding->source);
-    } else if (!job->options.allow_fan_out) {
-        REFUSE(
-            job, "--allow-fan-out",
-            "queue '%s' would get the messages as well: it is bound to "
-            "exchange '%s' with the key '%s'; '--allow-fan-out' permits that",
-            other->queue->name, other->binding->source,
-            other->binding->routing_key);
-    }
-}
-
-/* Checks where the exchange and the routing key of an entry lead. */
-static void check_bindings(struct lq_dlq_job *job,
-                           const struct lq_target_queue *target)
+/* Finds the way to an entry's queue. Its retries need the entry's binding. */
+static enum lq_status check_route(struct lq_dlq_job *job)
 {
     const struct lq_run *const run = &job->run;
+    const struct lq_target_queue *const target = job->targets->planned;
+    const char *denial = NULL;
+
+    if (!target || !target->info.stats.exists) {
+        return LQ_OK;
+    }
+    const enum lq_status status =
+        lq_targets_route_entry(job->targets, run->exchange, run->routing_key,
+                               job->how.continues, &denial);
+
+    if (denial && !job->options.allow_fan_out) {
+        REFUSE(job, NULL,
+               "exchange '%s' may route the messages to other queues than "
+               "'%s', and the user may not bypass it: %s; grant what 'lilyq "
+               "permissions --role operator' prints%s",
+               run->exchange, target->queue, denial,
+               job->targets->graph ? "" : ", or use '--management-url'");
+    }
+    if (job->verb != LQ_VERB_REPLAY || !job->targets->graph ||
+        !lq_live_has(&job->session.live, LQ_LIVE_HAS_BINDINGS)) {
+        return status;
+    }
     const struct lq_routing routing =
         lq_router_route(job->targets->graph->router, run->exchange,
                         LQ_EXACT_KEY(run->routing_key));
-    const bool known = lq_live_has(&job->session.live, LQ_LIVE_HAS_BINDINGS);
-    bool bound = !known;
 
     for (size_t i = 0; i < routing.count; ++i) {
         if (lq_str_equal(routing.items[i].queue->name, target->queue)) {
-            bound = true;
-        } else if (routing.items[i].binding) {
-            report_fan_out(job, &routing.items[i]);
+            return status;
         }
     }
-    if (known && routing.partial && job->verb == LQ_VERB_REPLAY &&
-        !job->options.allow_fan_out) {
-        REFUSE(job, "--allow-fan-out",
-               "exchange '%s' may route the messages to other queues as well, "
-               "such as an exclusive one; '--allow-fan-out' permits that",
-               run->exchange);
-    }
-    if (!bound) {
-        REFUSE(job, NULL,
-               "queue '%s' would get no messages: it is not bound to exchange "
-               "'%s' with the key '%s'; run 'lilyq apply'",
-               target->queue, run->exchange, run->routing_key);
-    }
+    REFUSE(job, NULL,
+           "queue '%s' would get no messages back from a retry: it is not "
+           "bound to exchange "
+           "'%s' with the key '%s'; run 'lilyq apply'",
+           target->queue, run->exchange, run->routing_key);
+    return status;
 }
 
 static void check_consumers(struct lq_dlq_job *job,
@@ -380,6 +362,71 @@ static const char *delay_clause(const struct lq_dlq_job *job,
         source->name, lq_wait_time_text(source->due_millis, arena_of(job)));
 }
 
+/* A run that just fits leaves the waiting retries no room beside publishers. */
+static void check_reserve(struct lq_dlq_job *job,
+                          const struct lq_target_queue *target, size_t usable)
+{
+    const uint64_t due = lq_inflow_due(&target->inflow).messages;
+    const bool can_wait =
+        job->verb == LQ_VERB_REPLAY && target->info.stats.consumers > 0;
+    const char *option = limit_to(job, usable);
+
+    if (due == 0 || (can_wait && job->options.wait_for_room) ||
+        lq_fits_quarters(lq_inflow_demand(target), &target->info.limits,
+                         LQ_USABLE_QUARTERS)) {
+        return;
+    }
+    if (!option && can_wait) {
+        option = "--wait-for-room";
+    }
+    REFUSE(job, option,
+           "queue '%s' %swould be over three quarters full, and loses "
+           "messages if publishers then fill it; %s%s",
+           target->queue, because_of(job, due, "more message"),
+           option ? lq_format(arena_of(job), "'%s' leaves room", option)
+                  : "try again when consumers have made room",
+           delay_clause(job, target));
+}
+
+/* Whether an earlier run may have published a message of its journal. */
+static bool was_sent(const struct lq_resume *resume, size_t letter)
+{
+    return lq_past_letter(&resume->past, letter)->fate != LQ_FATE_WAITING;
+}
+
+/* Whether a restore makes a queue no longer than its journal shows it was. */
+static bool refills(const struct lq_dlq_job *job,
+                    const struct lq_target_queue *target)
+{
+    const struct lq_run *const past = &job->source.past.run;
+
+    return target->info.stats.ready + target->messages <= past->length &&
+           lq_str_equal(past->dead_letter_queue, target->queue) &&
+           lq_str_equal(past->vhost, job->run.vhost);
+}
+
+/*
+ * A policy that the run cannot see may limit a target, and overrides the
+ * overflow of a quorum queue. The run's own messages are in its files.
+ */
+static void check_unseen_limit(struct lq_dlq_job *job,
+                               const struct lq_target_queue *target)
+{
+    const struct lq_queue_info *const info = &target->info;
+
+    if (info->has_policy == LQ_LIVE_UNKNOWN && target->messages > 0 &&
+        (info->limits.drops_head || info->limits.quorum) &&
+        !refills(job, target) &&
+        info->stats.ready > lq_resume_count(&job->resume, was_sent)) {
+        REFUSE(job, NULL,
+               "queue '%s' holds %s, which the run pushes out if a policy "
+               "limits its length; %s, or try again when the queue is empty",
+               target->queue, counted(job, info->stats.ready),
+               job->targets->graph ? "give the user the tag 'policymaker'"
+                                   : "use '--management-url'");
+    }
+}
+
 /* `usable` is the lowest usable_limit() of all targets. */
 static void check_room(struct lq_dlq_job *job,
                        const struct lq_target_queue *target, size_t usable)
@@ -393,6 +440,7 @@ static void check_room(struct lq_dlq_job *job,
     const char *const excess = find_excess(job, target, due, &fit);
 
     if (!excess) {
+        check_reserve(job, target, usable);
         return;
     }
     const char *const limit = fit > 0 ? limit_to(job, usable) : NULL;
@@ -404,7 +452,8 @@ static void check_room(struct lq_dlq_job *job,
                "queue '%s' %s, and drops its oldest messages when full%s",
                target->queue, excess,
                replays ? "; '--limit' replays fewer" : "");
-    } else if (job->options.continues && !limits->quorum) {
+    } else if (job->options.continues && !limits->quorum &&
+               !job->targets->detour.exchange) {
         /* a bucket confirms what a full classic queue drops after the delay */
         REFUSE(job, limit,
                "queue '%s' has no room for %s, and with '--continue' they pass "
@@ -477,7 +526,8 @@ static void plan_throttle(const struct lq_dlq_job *job,
     throttle->retry_millis =
         lq_min(job->report->retry_millis, LQ_EXPIRY_HORIZON_MILLIS);
     throttle->other_due = lq_inflow_due(&target->inflow).messages;
-    throttle->may_fill = lq_fits_quarters(demand, limits, 4) &&
+    throttle->may_fill = throttle->other_due == 0 &&
+                         lq_fits_quarters(demand, limits, 4) &&
                          !lq_fits_quarters(others, limits, LQ_USABLE_QUARTERS);
     throttle->may_wait = job->options.wait_for_room;
     /* without a consumer, waiting would keep a run that fits from ending */
@@ -490,7 +540,7 @@ static void plan_throttle(const struct lq_dlq_job *job,
                                              lq_loses_when_full(limits, false));
 }
 
-/* Warns of a run that fits, but leaves too little room for publishers. */
+/* Warns of a run that fits, but leaves too little room for later retries. */
 static void warn_of_filling(const struct lq_dlq_job *job,
                             struct lq_target_queue *target, size_t usable)
 {
@@ -501,7 +551,8 @@ static void warn_of_filling(const struct lq_dlq_job *job,
 
     if ((throttle->waits && !throttle->may_fill) ||
         (job->session.refused > 0 &&
-         !lq_fits_quarters(demand, &target->info.limits, 4))) {
+         (throttle->other_due > 0 ||
+          !lq_fits_quarters(demand, &target->info.limits, 4)))) {
         return;
     }
     if (limit) {
@@ -521,12 +572,10 @@ static void check_target(struct lq_dlq_job *job,
                target->queue);
         return;
     }
-    if (target == job->targets->planned && job->targets->graph) {
-        check_bindings(job, target);
-    }
     check_consumers(job, target);
     check_second_failure(job, target);
     check_room(job, target, usable);
+    check_unseen_limit(job, target);
 }
 
 /*
@@ -575,15 +624,8 @@ static void warn_unchecked(const struct lq_dlq_job *job)
 {
     const struct lq_queue_graph *const graph = job->targets->graph;
 
-    if (job->targets->planned && job->verb == LQ_VERB_REPLAY &&
-        !job->options.allow_fan_out &&
-        !(graph && lq_live_has(graph->live, LQ_LIVE_HAS_BINDINGS))) {
-        lq_warning(
-            job->session.diags, NULL,
-            "AMQP does not show bindings, so other queues may get the messages "
-            "as well, or instead; to check that, use '--management-url'");
-    } else if (!job->targets->planned &&
-               !(graph && lq_live_has(graph->live, LQ_LIVE_HAS_POLICIES))) {
+    if (!job->targets->planned &&
+        !(graph && lq_live_has(graph->live, LQ_LIVE_HAS_POLICIES))) {
         lq_warning(job->session.diags, NULL,
                    "cannot check whether a length limit makes a destination "
                    "drop messages: %s",
@@ -655,9 +697,9 @@ enum lq_status lq_preflight(struct lq_dlq_job *job)
     if (job->verb == LQ_VERB_REPLAY) {
         check_messages(job, count);
         check_pace(job, count);
-        warn_of_canary(job, count);
     }
     job->result->no_consumer = 0;
+    status = check_route(job);
     for (struct lq_target_queue *at = job->targets->first;
          at && status == LQ_OK; at = at->next) {
         if (lq_target_is_used(at)) {
@@ -758,7 +800,11 @@ enum lq_status lq_preflight_unread(struct lq_dlq_job *job)
         struct lq_target_queue target = *known;
 
         target.messages = count;
-        status = lq_inflow_open(&job->session, &target, job->targets->source);
+        status = check_route(job);
+        if (status == LQ_OK) {
+            status =
+                lq_inflow_open(&job->session, &target, job->targets->source);
+        }
         check_target(job, &target, usable_limit(job, &target));
     }
     /* without a known target, some messages may turn out to have none */

@@ -35,7 +35,9 @@ bool lq_replay_build(const struct lq_dlq_job *job, size_t held,
     const struct lq_republish how = {.user = job->how.user,
                                      .drop_expiration = true};
     const struct lq_target_route *const route =
-        lq_targets_route(job->targets, held);
+        job->targets && job->targets->detour.exchange
+            ? &job->targets->detour
+            : lq_targets_route(job->targets, held);
     bool built = false;
 
     if (job->verb == LQ_VERB_REPLAY) {
@@ -251,7 +253,7 @@ static enum lq_status begin_watch(struct replaying *replay)
     return status == LQ_OK ? lq_browse_follow(&replay->watcher) : status;
 }
 
-static enum lq_status move(struct lq_dlq_job *job, struct lq_mover_counts *out)
+static enum lq_status move(struct lq_dlq_job *job)
 {
     static const struct lq_mover_callbacks replays = {
         make, note, sync, acknowledge, watch, admit};
@@ -290,17 +292,18 @@ static enum lq_status move(struct lq_dlq_job *job, struct lq_mover_counts *out)
         status = lq_worse(status, replay.count_status);
     }
     lq_publisher_close(replay.move.publisher);
-    *out = replay.move.counts;
+    const struct lq_mover_counts *const counts = &replay.move.counts;
+
     report->stop = replay.move.stop;
     report->words = replay.move.reason;
     if (report->stop == LILYQ_DLQ_STOPPED && job->canary_millis == 0 &&
         replay.canary.began > 0 && !replay.canary.is_over) {
         report->words = "the canary may still wait or be retried";
     }
-    report->done += out->acked;
-    report->doubtful = out->doubtful;
-    report->doubled = out->confirmed - out->acked;
-    report->bounces = out->bounces;
+    report->done += counts->acked;
+    report->doubtful = counts->doubtful;
+    report->doubled = counts->confirmed - counts->acked;
+    report->bounces = counts->bounces;
     return replay.watcher.consumer
                ? lq_worse(status,
                           lq_browse_adopt(&job->browse, &replay.watcher))
@@ -331,14 +334,6 @@ static enum lq_status finish_moved(struct lq_dlq_job *job)
 
 enum lq_status lq_replay_run(struct lq_dlq_job *job)
 {
-    struct lq_session *const session = &job->session;
-    const struct lq_target_queue *const target = job->targets->planned;
-    /* A confirm does not say which queue took a message. Where the bindings are
-       not known, a target without consumers shows it by its length. */
-    const bool counts = target && !session->surveyed && !job->options.continues;
-    struct lq_queue_stats before = {.exists = false};
-    struct lq_queue_stats after = {.exists = false};
-    struct lq_mover_counts moved = {0};
     enum lq_status status = lq_job_has_list(job) && job->verb == LQ_VERB_REPLAY
                                 ? finish_moved(job)
                                 : LQ_OK;
@@ -346,24 +341,5 @@ enum lq_status lq_replay_run(struct lq_dlq_job *job)
     if (status == LQ_OK) {
         status = lq_targets_declare(job->targets);
     }
-    if (status == LQ_OK && counts) {
-        status = lq_queue_stats_read(session, target->queue, &before);
-    }
-    if (status == LQ_OK) {
-        status = move(job, &moved);
-    }
-    if (status == LQ_OK && counts && before.consumers == 0) {
-        status = lq_queue_stats_read(session, target->queue, &after);
-    }
-    if (counts && after.exists && after.consumers == 0 &&
-        after.ready <= before.ready && moved.confirmed > 0) {
-        lq_warning(
-            session->diags, NULL,
-            "queue '%s' has not grown, and has no consumer: the messages "
-            "probably went to another queue or an alternate exchange instead",
-            target->queue);
-        job->report->to = lq_format(session->diags->arena, "exchange '%s'",
-                                    lq_job_shown(job, job->run.exchange));
-    }
-    return status;
+    return status == LQ_OK ? move(job) : status;
 }

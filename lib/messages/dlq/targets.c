@@ -249,9 +249,15 @@ enum lq_status lq_targets_plan(struct lq_targets *targets, const char *queue,
 {
     struct lq_target_queue *const target =
         append(targets, queue, LQ_OBSTACLE_NONE);
+    const enum lq_status status =
+        target ? read_info(targets, target, entry->queue_type) : LQ_NOMEM;
 
     targets->planned = target;
-    return target ? read_info(targets, target, entry->queue_type) : LQ_NOMEM;
+    /* each queue of an entry rejects publishes when it is full */
+    if (status == LQ_OK && target->info.auto_delete == LQ_LIVE_UNKNOWN) {
+        target->info.limits.drops_head = false;
+    }
+    return status;
 }
 
 enum lq_status lq_targets_require(struct lq_targets *targets, const char *queue)
@@ -297,12 +303,9 @@ static enum lq_status plan_exchange(const struct lq_targets *targets,
                                     struct lq_target_queue *target)
 {
     const struct lq_queue_graph *const graph = targets->graph;
-    const struct lq_bytes name = lq_bytes_of(target->queue);
-    char digest[LQ_SHA256_TEXT];
 
-    lq_sha256(&name, 1, digest);
     target->exchange =
-        lq_format(arena_of(targets), LQ_REPLAY_EXCHANGE_PREFIX "%.16s", digest);
+        lq_replay_exchange_name(target->queue, arena_of(targets));
     struct lq_binding binding = binding_of(target);
     if (graph && lq_live_is_source(graph->live, target->exchange) &&
         !lq_routing_reaches_only(graph, target->exchange, "", target->queue)) {
@@ -314,6 +317,44 @@ static enum lq_status plan_exchange(const struct lq_targets *targets,
     return *target->exchange
                ? lq_access_declare(targets->session, &binding, &target->denial)
                : LQ_NOMEM;
+}
+
+/* Whether the API shows that an entry's own routes reach no other queue. */
+static bool is_private(const struct lq_targets *targets, const char *exchange,
+                       const char *key, const struct lq_logical *continues)
+{
+    for (size_t i = 0; continues && i < continues->bucket_count; ++i) {
+        if (!lq_routing_reaches_only(targets->graph, continues->retry_exchange,
+                                     continues->buckets[i].routing_key,
+                                     continues->buckets[i].queue_name)) {
+            return false;
+        }
+    }
+    return lq_routing_reaches_only(targets->graph, exchange, key,
+                                   targets->planned->queue);
+}
+
+enum lq_status lq_targets_route_entry(struct lq_targets *targets,
+                                      const char *exchange, const char *key,
+                                      const struct lq_logical *continues,
+                                      const char **denial)
+{
+    struct lq_target_queue *const target = targets->planned;
+    enum lq_status status = LQ_OK;
+
+    if (!target->exchange && !is_private(targets, exchange, key, continues)) {
+        status = plan_exchange(targets, target);
+    }
+    targets->detour = (struct lq_target_route){target->queue,
+                                               lq_target_exchange(target), key};
+    *denial = target->denial;
+    /* only Lily's consumers refuse deliveries from the default exchange */
+    if (status == LQ_OK && *denial && !targets->source) {
+        targets->detour.exchange = "";
+        targets->detour.key = target->queue;
+        status = check_access(targets, &targets->detour, denial);
+    }
+    return status;
 }
 
 /* Sets `*found` if the exchange leads to the queue alone, and may be used. */

@@ -1,6 +1,6 @@
 /*
- * The queues that a run publishes to. An entry has one. Without an entry, each
- * message gets a route that reaches its queue and no other.
+ * The queues that a run publishes to; an entry has one. Each message gets a
+ * route that reaches its queue and no other.
  */
 #ifndef LQ_DLQ_TARGETS_H
 #define LQ_DLQ_TARGETS_H
@@ -79,6 +79,8 @@ struct lq_targets {
     const char *source;                 /* the queue that is read; or NULL */
     struct lq_target_queue *first;
     struct lq_target_queue *planned; /* the only one, of an entry; or NULL */
+    /* Replaces the routes of that entry, unless its exchange is NULL. */
+    struct lq_target_route detour;
     struct lq_array left; /* struct lq_left_message: those with an obstacle */
     const char *summary;  /* set by lq_targets_summarize() */
     /* Private. */
@@ -106,6 +108,17 @@ const struct lq_logical *lq_targets_entry(const struct lq_targets *targets,
 /* Makes a queue of an entry the target of all messages. It may be missing. */
 enum lq_status lq_targets_plan(struct lq_targets *targets, const char *queue,
                                const struct lq_entry *entry) LQ_CHECK;
+
+/*
+ * Sets `detour`, unless the API shows that the entry's `exchange` and `key`
+ * reach the planned queue alone, as must the keys of the buckets of
+ * `continues`, which may be NULL. `*denial` says why a needed detour is not
+ * permitted, or is NULL. Changes nothing on the broker.
+ */
+enum lq_status lq_targets_route_entry(struct lq_targets *targets,
+                                      const char *exchange, const char *key,
+                                      const struct lq_logical *continues,
+                                      const char **denial) LQ_CHECK;
 
 /* Refuses unless messages can be sent to that queue. */
 enum lq_status lq_targets_require(struct lq_targets *targets,

@@ -45,7 +45,9 @@ bool lq_throttle_has_room(struct lq_target_queue *target, uint64_t bytes,
         throttle->waits = true;
     }
     if (!throttle->waits) {
-        return fits;
+        return throttle->due.messages == 0
+                   ? fits
+                   : lq_fits_quarters(all, limits, LQ_USABLE_QUARTERS);
     }
     if (lq_fits_quarters(ready, limits, 2) &&
         lq_fits_quarters(all, limits, LQ_USABLE_QUARTERS)) {

@@ -18,7 +18,8 @@ struct lq_throttle {
     bool waits;    /* already well below the destination's limits */
     uint64_t retry_millis; /* within which the first retries are back */
     uint64_t other_due; /* messages of lq_inflow_due() that are not the run's */
-    bool may_fill; /* the queue was nearly full at first, but the run fitted */
+    bool may_fill; /* nearly full at first, but the run fitted, and no retry
+                      waited */
     /* Private. */
     struct lq_amount used; /* at the last count, and published since */
     struct lq_amount due;  /* at the last count */

@@ -327,15 +327,18 @@ bool lq_select_takes(struct lq_select *select, const struct lq_letter *letter,
     if (out_of_time || !is_meant(select, letter, arena)) {
         return false;
     }
-    if (undated) {
-        select->undated += !select->include_undated;
-        return select->include_undated;
-    }
-    if (early) {
+    if (early && !undated) {
         ++select->maybe_missed;
         return false;
     }
-    select->maybe_extra += is_bound && select->has_before;
+    const bool may_be_late = is_bound && select->has_before;
+
+    if (!select->include_undated &&
+        (undated || (may_be_late && select->needs_proof))) {
+        ++select->undated;
+        return false;
+    }
+    select->maybe_extra += may_be_late;
     return true;
 }
 

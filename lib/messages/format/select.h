@@ -28,6 +28,7 @@ struct lq_select {
     bool has_before;
     bool has_after;
     bool include_undated;
+    bool needs_proof;      /* for `has_before`, a bound counts as no age */
     int64_t before_millis; /* since 1970 */
     int64_t after_millis;
     uint64_t min_attempt;

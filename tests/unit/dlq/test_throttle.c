@@ -19,7 +19,8 @@ static const struct row {
     bool may_wait;
     bool has_room;
 } rows[] = {
-    {"the last place", 69, 30, 30, 1, 0, false, true},
+    {"the last place beside retries", 44, 30, 30, 1, 0, false, true},
+    {"the room of publishers", 45, 30, 30, 1, 0, false, false},
     {"the place of a retry", 70, 30, 30, 1, 0, false, false},
     {"without retries, the broker refuses", 100, 0, 0, 1, 0, false, true},
     {"up to half", 49, 0, 0, 1, 0, true, true},

@@ -11,6 +11,7 @@ struct fixture {
     struct lq_arena arena;
     struct lq_diags diags;
     size_t undated; /* of the last letter */
+    bool needs_proof;
 };
 
 static struct wire wire;
@@ -27,6 +28,7 @@ static bool takes(struct fixture *fixture, const struct lilyq_letters *asked,
     assert_int_equal(
         lq_select_read(asked, &no_filters, NOW, &fixture->diags, &select),
         LQ_OK);
+    select.needs_proof = fixture->needs_proof;
     taken = lq_select_takes(&select, &letter, &fixture->arena);
     fixture->undated = select.undated;
     return taken;
@@ -152,6 +154,33 @@ static void a_letter_of_unknown_age_must_be_asked_for(void **state)
     asked.after = "2030-01-01";
     asked.include_undated = false;
     assert_false(takes(*state, &asked, ""));
+}
+
+static void a_timestamp_is_no_proof_of_an_early_failure(void **state)
+{
+    static const struct {
+        struct lilyq_letters asked;
+        bool needs_proof;
+        bool taken;
+        size_t undated;
+    } rows[] = {
+        {{.before = "1h"}, false, true, 0},
+        {{.before = "1h"}, true, false, 1},
+        {{.before = "1h", .include_undated = true}, true, true, 0},
+        {{.before = "3h", .include_undated = true}, true, false, 0},
+        {{.after = "3h"}, true, true, 0},
+    };
+    struct fixture *const fixture = *state;
+
+    wire.length = 0;
+    put_number(&wire, 0x0040, 2); /* only a timestamp */
+    put_number(&wire, NOW / 1000 - 7200, 8);
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        fixture->needs_proof = rows[i].needs_proof;
+        assert_int_equal(takes(fixture, &rows[i].asked, ""), rows[i].taken);
+        assert_int_equal(fixture->undated, rows[i].undated);
+    }
+    fixture->needs_proof = false;
 }
 
 /* Such a letter is refused again, and somebody must decide about it. */
@@ -324,6 +353,7 @@ int main(void)
         TEST(all_conditions_must_hold),
         TEST(times_are_moments_or_how_long_ago),
         TEST(a_letter_of_unknown_age_must_be_asked_for),
+        TEST(a_timestamp_is_no_proof_of_an_early_failure),
         TEST(an_event_id_need_not_be_valid),
         TEST(a_malformed_letter_meets_no_condition),
         TEST(finds_a_value_in_a_body),
