@@ -57,6 +57,11 @@ def assert_advice(said, lost, *queues):
     assert re.findall(r"--expect\s+(\d+)", said)[-1:] == [str(lost)], f"{lost} are at risk\n{said}"
 
 
+def ignores(result):
+    """Return the options that a refusal names for the errors of lint."""
+    return re.findall(r"--ignore|(?<=--ignore )\S+", result.stderr)
+
+
 def reject_all(test, name, count):
     test.vhost.reconnect()
     for _ in range(count):
@@ -94,7 +99,7 @@ def judges_every_way_to_send_retries_to(test, destination, kind="fanout"):
             wrong.append(f"by {way}, {command[0]} {verdict}: {result}")
         elif verdict == "refuses":
             assert_advice(result.stderr, lost, "delay", "next")
-            run(test, after, *command, "--expect", str(lost), status=3)
+            run(test, after, *command, "--expect", str(lost), *ignores(result), status=3)
     assert not wrong, "\n".join(wrong)
 
 
@@ -126,9 +131,9 @@ def counts_the_backlog_of_the_queue_that_gets_the_retries(test, way):
     run(test, after, *SYNC, *AGAINST, "--expect", "3")
 
 
-def warnings_about(test, document, name):
+def warnings_about(test, document, name, *options):
     """Return the risks and warnings of a dry run that name a queue."""
-    result = run(test, document, "sync", "-n", "-o", "json", *AGAINST, status=3)
+    result = run(test, document, "sync", "-n", "-o", "json", *AGAINST, *options, status=3)
     saved = json.loads(result.stdout)
     texts = [*(risk["text"] for risk in saved["risks"]), *saved.get("warnings", ())]
     return "\n".join(text for text in texts if f"'{name}'" in text)
@@ -164,15 +169,17 @@ def says_that_a_quorum_queue_will_drop_what_it_rejected(test, overflow):
                          policies=[policy("cap", "^jobs$", max_length=LIMIT, overflow=overflow)])
     deploy(test, before)
     after = {**before, "queues": [queue("jobs", overflow="reject-publish", queue_type="quorum")]}
-    said = warnings_about(test, after, "jobs")
-    assert bool(re.search("overflow|drop-head|oldest", said)) == (overflow == "drop-head"), said
+    options = ignores(attempt(test, after, "sync", "-n"))
+    assert options == ["--ignore", "LQ034:jobs"] * (overflow != "reject-publish"), options
+    said = warnings_about(test, after, "jobs", *options)
+    assert bool(re.search("overflow|drop-head|oldest", said)) == bool(options), said
 
 
 def exports_no_quorum_queue_that_drops_without_saying_so(test):
     deploy(test, definitions(queue("jobs", overflow="reject-publish"), policies=[
         policy("cap", "^jobs$", max_length=LIMIT, overflow="drop-head")]))
     exported = test.lilyq.require("export", "--to-quorum")
-    result = run(test, json.loads(exported.stdout), *SYNC)
+    result = run(test, json.loads(exported.stdout), *SYNC, "--ignore", "LQ034:jobs")
     notes = re.split(r"\n(?=\S| *!)", exported.stderr + result.stderr)
     assert type_of(test) == "classic" or any(
         "'jobs'" in note and re.search("drop-head|oldest", note) for note in notes), notes
@@ -263,6 +270,7 @@ def withdraws_no_route_that_another_owner_relies_on(test, edit):
 
 
 def lets_owners_change_a_policy_that_they_share(test):
+    lilyq(test, accounts(), "apply", owner="accounts")
     for keys in ROUTE, {"max_length": 99}:
         shared = policy("route", "^(jobs|ledger)$", **keys)
         lilyq(test, shop(shared), *APPLY)
@@ -287,5 +295,6 @@ CASES = [
     (refuses_to_rename_a_queue_to_which_retries_return_by_name,),
     (says_that_a_quorum_queue_will_drop_what_it_rejected, "drop-head"),
     (says_that_a_quorum_queue_will_drop_what_it_rejected, "reject-publish"),
+    (says_that_a_quorum_queue_will_drop_what_it_rejected, "reject-publish-dlx"),
     (exports_no_quorum_queue_that_drops_without_saying_so,),
 ]

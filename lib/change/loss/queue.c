@@ -464,12 +464,10 @@ static void check_overflow(struct loss_search *search,
         is_ignored
             ? ": quorum queues ignore reject-publish-dlx, so use reject-publish"
             : "");
-    const struct lq_queue *const planned =
-        lq_managed_queue(search->change->plan, will->queue->name);
-
-    /* lint judges an entry, and a run that has begun must be finished */
-    if (is_ignored && !(planned && planned->logical) &&
-        !lq_is_resumed(search, will)) {
+    /* LQ034 judges an overridden argument, and a begun run must be finished */
+    if (is_ignored && !lq_is_resumed(search, will) &&
+        !lq_str_equal_or_null(lq_live_text(will->queue, "x-overflow"),
+                              "reject-publish")) {
         loss.remedy = "if dropping is meant, use drop-head";
     }
     lq_loss_add(search, loss);
