@@ -18,7 +18,9 @@ static const struct option_row owner_option = {
 static const struct option_row force_option = {
     .name = "force-owner",
     .sets = LILYQ_OPTION_FORCE_OWNER,
-    .help = "deploy a file that shares no queue with the owner's list"};
+    .help =
+        "deploy a file that shares no queue with the owner's list; let sync or "
+        "migrate change the type of an exchange that another owner lists too"};
 const struct option_row option_printed_owner = {
     .name = "owner",
     .metavar = "NAME",

@@ -163,7 +163,8 @@ enum lilyq_option {
     LILYQ_OPTION_FROM_VHOST,
     /* 0 or 1: as LILYQ_OPTION_UPDATE, for passwords and credentials in URIs */
     LILYQ_OPTION_UPDATE_PASSWORDS,
-    /* 0 or 1: nothing is sent by name to what lilyq_migrate() replaces */
+    /* 0 or 1: nothing is sent by name to what lilyq_migrate() replaces, nor
+     * with a key that lilyq_sync() replaces */
     LILYQ_OPTION_PUBLISHERS_STOPPED,
     /* 0 or 1: the text of a report omits conflicts that are problems too, and
      * that of steps omits such warnings */
@@ -194,7 +195,8 @@ enum lilyq_option {
      * broker then keeps a list of what was deployed under that name, and what
      * leaves the files is deleted or retired */
     LILYQ_OPTION_OWNER,
-    /* 0 or 1: deploy files that share no queue with the owner's list */
+    /* 0 or 1: deploy files that share no queue with the owner's list, and
+     * change the type of an exchange that it and another owner list */
     LILYQ_OPTION_FORCE_OWNER,
     /* 0 or 1: with LILYQ_OPTION_OWNS_VHOST, lilyq_prune() and lilyq_sync() also
      * delete the entries that the files lack, and further bindings of entries

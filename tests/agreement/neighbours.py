@@ -178,7 +178,9 @@ class Deployment:
         self.files = teams.write(new, form, test.file.parent)
         events = teams.declared_events(new, form) or neighbour.exchange
         self.replaces_events = events != neighbour.exchange
-        self.is_harmful = (events["type"] not in neighbour.types
+        retypes_listed = (events["type"] != neighbour.exchange["type"]
+                          and teams.THEIR_OWNER in neighbour.entries)
+        self.is_harmful = (events["type"] not in neighbour.types or retypes_listed
                            or events["arguments"] != neighbour.exchange["arguments"])
         self.state = state(test.vhost)
         self.topology = test.vhost.topology()

@@ -239,9 +239,9 @@ NEWCOMERS = {
 def keeps_the_type_of_another_owners_exchange(test, kind, owner):
     wrong, right = NEWCOMERS[kind]
     deploy(test, events("jobs", "topic"))
-    before = test.vhost.topology()
+    before, forced = test.vhost.topology(), ["--force-owner"] if owner else []
     for *command, status in (("diff", 3), ("apply", 4), ("migrate", "--publishers-stopped", 4),
-                             ("sync", "--yes", "--publishers-stopped", 4)):
+                             ("sync", "--yes", "--publishers-stopped", *forced, 4)):
         result = lilyq(test, wrong, *command, owner=owner, status=status)
         said = words(result.stdout + result.stderr)
         assert "owner 'shop' lists this exchange" in said and "[bindings:NAME]" in said, said
@@ -252,13 +252,13 @@ def keeps_the_type_of_another_owners_exchange(test, kind, owner):
     assert (type_of_events(test), take(test, "jobs"), take(test, "mail")) == ("topic", [1], [1])
 
 
-def two_owners_agree_on_a_new_type(test):
+def two_owners_agree_on_a_new_type(test, command):
     deploy(test, events("jobs", "topic"))
     deploy(test, events("mail", "topic"), owner="post")
-    refused = deploy(test, events("jobs", "direct"), "--publishers-stopped", status=4)
-    assert "if both owners want the new type" in words(refused.stderr), refused
-    deploy(test, events("mail"), owner="post")
-    deploy(test, events("jobs", "direct"), "--publishers-stopped")
+    arguments = (command, "--yes", "--publishers-stopped")
+    said = words(lilyq(test, events("jobs", "direct"), *arguments, status=4).stderr)
+    assert "if both owners want the new type, sync with '--force-owner'" in said, said
+    lilyq(test, events("jobs", "direct"), *arguments, "--force-owner")
     deploy(test, events("mail", "direct"), owner="post")
     test.fill([1], "events", "paid")
     assert (type_of_events(test), take(test, "jobs"), take(test, "mail")) == ("direct", [1], [1])
@@ -282,7 +282,7 @@ CASES = [
     *((saved_steps_leave_former_buckets, when) for when in ("in the review", "in the run")),
     *((keeps_the_type_of_another_owners_exchange, kind, "post") for kind in NEWCOMERS),
     (keeps_the_type_of_another_owners_exchange, "entry", None),
-    (two_owners_agree_on_a_new_type,),
+    *((two_owners_agree_on_a_new_type, command) for command in ("sync", "migrate")),
 ]
 
 if __name__ == "__main__":

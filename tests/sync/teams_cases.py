@@ -96,8 +96,10 @@ def publish_events(test):
 
 
 def reverts_a_type(test, neighbour, mistake, team, has_owners):
+    agreed = (STOPPED, "--force-owner") if has_owners else (STOPPED,)
+
     def sync(owner, document):
-        return deploy(test, document, STOPPED, owner=owner if has_owners else None)
+        return deploy(test, document, *agreed, owner=owner if has_owners else None)
 
     kind, theirs = LEDGERS[neighbour]
     headers = {"event": "paid"} if kind == "headers" else {}
@@ -107,7 +109,7 @@ def reverts_a_type(test, neighbour, mistake, team, has_owners):
     sync("shop", subscriber("mail", mistake, "paid", **headers))
     warning = "will no longer get every message"
     for form in ("text", "markdown", "json"):
-        review = lilyq(test, files[team], "sync", "--dry-run", STOPPED, "-o", form, status=3,
+        review = lilyq(test, files[team], "sync", "--dry-run", *agreed, "-o", form, status=3,
                        owner=team if has_owners else None)
         assert warning in words(review.stdout), review
     assert warning in words(sync(team, files[team]).stderr)

@@ -133,8 +133,8 @@ static enum lq_status plan_exchange(struct lq_exchange_changes *changes,
         lq_live_exchange(live, planned->name);
     const char *const obstacle =
         old ? lq_exchange_obstacle(policies, planned, arena) : NULL;
-    const char *const refusal =
-        lq_exchange_type_refusal(changes->input->plan, live, planned);
+    const char *const refusal = lq_exchange_type_refusal(
+        changes->input->plan, live, planned, changes->forces_owner);
     struct lq_exchange_change *const change = lq_alloc(arena, sizeof(*change));
 
     if (!change) {

@@ -17,6 +17,7 @@ struct lq_exchange_changes {
     struct lq_session *session;
     const struct lq_migration_input *input;
     bool removes_extras;   /* a further argument is a reason to replace */
+    bool forces_owner;     /* LILYQ_OPTION_FORCE_OWNER */
     struct lq_array items; /* struct lq_exchange_change * */
     struct lq_live before; /* the session's `live` without the changes */
 };

@@ -391,6 +391,7 @@ enum lq_status lq_migrate_plan(struct lq_migrate_job *job)
     job->exchanges = (struct lq_exchange_changes){
         .session = job->session,
         .input = &job->input,
+        .forces_owner = request->forces_owner,
         .removes_extras = request->syncs && (request->publishers_stopped ||
                                              request->hold_command)};
     enum lq_status status = read_limits(job);

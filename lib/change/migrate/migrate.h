@@ -26,6 +26,7 @@ struct lq_migrate_request {
     bool syncs;
     bool owns_vhost;          /* that sync has '--owns-vhost' */
     bool forces_default_type; /* LILYQ_OPTION_FORCE_DEFAULT_TYPE */
+    bool forces_owner;        /* LILYQ_OPTION_FORCE_OWNER */
     bool dry_run;
     /* Of lq_renames_read(); those that apply to the plan are carried out. */
     struct lq_array renames;

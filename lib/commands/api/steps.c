@@ -102,6 +102,8 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
             lq_option_number(run, LILYQ_OPTION_LOG_TRANSITIONS);
         job->migrate->forces_default_type =
             lq_option_number(run, LILYQ_OPTION_FORCE_DEFAULT_TYPE);
+        job->migrate->forces_owner =
+            lq_option_number(run, LILYQ_OPTION_FORCE_OWNER);
         job->migrate->dry_run = job->options->dry_run;
         status = lq_worse(
             status, lq_renames_read(lq_option_text(run, LILYQ_OPTION_RENAMES),

@@ -187,7 +187,7 @@ static void advise_on_exchange(const struct lq_topology *plan,
             ? lq_exchange_obstacle(policies, planned, arena)
             : NULL;
     const char *const refusal =
-        planned ? lq_exchange_type_refusal(plan, policies->live, planned)
+        planned ? lq_exchange_type_refusal(plan, policies->live, planned, false)
                 : NULL;
 
     finding->irreplaceable = obstacle || refusal;

@@ -47,7 +47,8 @@ const char *lq_exchange_obstacle(const struct lq_policies *policies,
 
 const char *lq_exchange_type_refusal(const struct lq_topology *plan,
                                      const struct lq_live *live,
-                                     const struct lq_exchange *planned)
+                                     const struct lq_exchange *planned,
+                                     bool forces)
 {
     struct lq_arena *const arena = live->arena;
     const char *const name = planned->name;
@@ -60,21 +61,23 @@ const char *lq_exchange_type_refusal(const struct lq_topology *plan,
     }
     const char *const other = lq_other_owner(
         live, plan->owner, lq_line_of(LQ_LINE_EXCHANGE, name, arena));
+    const bool is_shared =
+        other && lq_owner_lists(live, plan->owner, LQ_LINE_EXCHANGE, name);
 
-    return other ? lq_format(arena,
-                             "owner '%s' lists this exchange, and another type "
-                             "would change what "
-                             "its bindings match: %s; if both owners want the "
-                             "new type, that owner "
-                             "first syncs a file that binds to the exchange "
-                             "without defining it",
-                             lq_shown(arena, other),
-                             planned->logical
-                                 ? "give the entry an exchange of its own, and "
-                                   "bind its queue to "
-                                   "this one in [bindings:NAME]"
-                                 : "keep the type, or only bind to the "
-                                   "exchange, in [bindings:NAME] "
-                                   "or the \"bindings\" of a definitions file")
-                 : NULL;
+    if (!other || (is_shared && forces)) {
+        return NULL;
+    }
+    return lq_format(
+        arena,
+        "owner '%s' lists this exchange, and another type would change what "
+        "its bindings match: %s%s",
+        lq_shown(arena, other),
+        planned->logical
+            ? "give the entry an exchange of its own, and bind its queue to "
+              "this one in [bindings:NAME]"
+            : "keep the type, or only bind to the exchange, in [bindings:NAME] "
+              "or the \"bindings\" of a definitions file",
+        is_shared
+            ? "; if both owners want the new type, sync with '--force-owner'"
+            : "");
 }
