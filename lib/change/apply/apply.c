@@ -422,7 +422,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
     }
     status = compare_vhost(run, job);
     if (!run->request->survey && !client->busy_lock.name &&
-        (status == LQ_OK || job->topology.conflict)) {
+        (status == LQ_OK || job->topology.conflict || job->policies.conflict)) {
         status =
             lq_worse(status, lq_lint_guard_apply(&run->lint_errors, job->vhost,
                                                  job->topology.report,
