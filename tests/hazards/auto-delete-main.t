@@ -5,6 +5,8 @@
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
+accepted=LQ013
+
 new_vhost
 deploy '[queue:q]' 'routing_key = q' 'auto_delete = true' \
     'retry_backoff_millis = 3000'
@@ -13,7 +15,7 @@ sends '5 acked, 0 nacked, 0 returned' 'five retries are published' \
 messages visit q
 holds 'gone' 'the main queue goes with its consumer' q
 ok 'the retries leave the bucket' empties q.retry.v2.3000ms
-apply -q lilyq.ini
+apply -q --ignore "$accepted" lilyq.ini
 exits 0 'the queue is declared again'
 sleep 0.5
 left=$(ready q q.retry.v2.3000ms q.dlq.v2)

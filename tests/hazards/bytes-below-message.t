@@ -6,6 +6,8 @@
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
+accepted=LQ022
+
 # tight KEY: deploys a queue with that bound.
 tight() {
     new_vhost

@@ -5,6 +5,8 @@
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
+accepted=LQ007
+
 for type in classic quorum; do
     new_vhost
     deploy "queue_type = $type" '[queue:a]' 'routing_key = a' \

@@ -8,7 +8,7 @@
 for type in classic quorum; do
     new_vhost
     deploy "queue_type = $type" '[queue:q]' 'routing_key = q' \
-        'retention.main_max_bytes = 1000'
+        'retention.main_max_bytes = 1000B'
     sent=$(messages publish orders q 5 10 0 2000)
     if [[ $type == quorum ]] && at_least 4.3; then
         is "$sent" '1 acked, 4 nacked, 0 returned' "$type: headers count"

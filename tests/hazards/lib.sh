@@ -10,6 +10,7 @@
 #                         leave out are small defaults: exchange "orders", one
 #                         retry after 500 ms, bounds that are never reached
 #   harden [LINE...]      the same with these policies, as by default
+#   $accepted             the error of lint that deploy accepts, if a script sets it
 #   messages VERB...      client.py in $vhost
 #   sends WANT NAME EXCHANGE KEY COUNT...   what becomes of so many publishes
 #   ready QUEUE...        prints how many messages are ready in each
@@ -35,7 +36,7 @@ evidence() {
 
 deploy() {
     entries "$@" '[broker]' 'policies = no' >lilyq.ini
-    apply -q lilyq.ini
+    apply -q ${accepted:+--ignore "$accepted"} lilyq.ini
     [[ $status == 0 ]] || bail_out "the topology was not applied: $err"
 }
 

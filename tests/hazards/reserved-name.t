@@ -7,7 +7,7 @@
 
 refused() {
     new_vhost
-    apply -q lilyq.ini
+    apply -q --ignore LQ017 lilyq.ini
     isnt "$status" 0 "$1: not applied"
     has "$err" ACCESS_REFUSED "$1: refused"
     evidence "$1: exit $status, $(grep -m 1 ACCESS_REFUSED <<<"$err")"

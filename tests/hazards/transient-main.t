@@ -8,6 +8,8 @@
 unset BROKER_PORT # a node of its own, to be restarted
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
+accepted=LQ012
+
 setting=deprecated_features.permit.transient_nonexcl_queues
 
 is_warned() {
@@ -44,7 +46,7 @@ ok 'the broker starts again' restart
 like "$(ready q kept)" '^gone [0-5]$' 'the queue is gone, and the durable queue is not'
 isnt "$(messages await kept 5 120)" never 'the retries of the durable queue come'
 ok 'the others leave their bucket' empties q.retry.v2.40000ms
-apply -q lilyq.ini
+apply -q --ignore "$accepted" lilyq.ini
 exits 0 'the queue is declared again'
 sleep 0.5
 left=$(ready q q.retry.v2.40000ms q.dlq.v2)
@@ -65,7 +67,7 @@ if at_least 4.0; then
     # 4.0 still has the one that was declared
     ok 'set to permit none, it starts' restart
     is "$(ready q)" gone 'and has none'
-    apply -q lilyq.ini
+    apply -q --ignore "$accepted" lilyq.ini
     isnt "$status" 0 'the queue is refused'
     like "$err" 'closed the connection.*\(541\)' 'and the connection closed'
     evidence "$setting = false: exit $status," \
