@@ -141,7 +141,7 @@ has "$err" "'management_url' in [broker] of lilyq.ini" 'apply names the file for
 run "$lilyq" export --to-quorum lily.toml
 has "$err" "$quorum" 'export advises TOML'
 KEY='mail.*' entry mail >lily.toml
-run "$lilyq" apply --url "amqp://$closed"
+run "$lilyq" diff --against lily.toml lily.toml
 has "$err" $'LQ044 REASON\' above the line\n' 'a name in TOML keeps its quotes'
 entry amq.mail >lily.toml
 has "$(advice LQ017)" "$ownership, dead_letter_exchange and dead_letter_routing_key" \

@@ -3,12 +3,11 @@
 # lint finds a hazard however the topology is written: as entries, as definitions
 # or as both. A rule that cannot hold for one form says why in lint/rule.c.
 
-# shellcheck source=tests/lib/tap.sh
-. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+# shellcheck source=tests/http/lib.sh
+. "${BASH_SOURCE[0]%/*}/../http/lib.sh"
 
 data=$root/tests/data/lint
-reserve_port
-nowhere=(--url "amqp://$closed" --management-url "http://$closed")
+only_api
 
 # The row of each code, from its ONLY_ENTRIES() or ONLY_DEFINITIONS() on.
 declare -A exceptions
@@ -80,9 +79,16 @@ while read -r both defined kind list; do
     is "$(codes error "$kind.ini" unrelated.json p.json) $(codes error "$kind.json" p.json)" \
         "$both $defined" "$kind queues under $list"
     for form in "ini $both" "json $defined"; do
-        run "$lilyq" apply "${nowhere[@]}" "$kind.${form% *}" unrelated.json p.json
-        shown=$(grep -oE 'LQ[0-9]{3}' "$err_file" | sort -u | paste -sd,)
-        is "$status ${shown:--}" "1 ${form#* }" "apply shows the same for ${form% *}, and goes on"
+        command=(sync --preview "${only_api[@]}") refusal=4 verdict=3
+        # The peer is RabbitMQ 3.10, a plain sync sets no operator policy, and it refuses
+        # to let another policy displace those of the entries.
+        if [[ "$kind.$form $list" =~ ^own|^quorum.ini|operator|quorum_queues|locator ]]; then
+            command=(plan --fail-on error) refusal=3 verdict=0
+        fi
+        run "$lilyq" "${command[@]}" "$kind.${form% *}" unrelated.json p.json
+        shown=$(grep -vE '(warning|note): ' "$err_file" | grep -oE 'LQ[0-9]{3}' | sort -u | paste -sd,)
+        [[ ${form#* } == - ]] || verdict=$refusal
+        is "$status ${shown:--}" "$verdict ${form#* }" "${command[0]} fails for the same in ${form% *}"
     done
 done <<'END'
 LQ040 LQ040 classic p({expires: 9000})
@@ -178,10 +184,10 @@ done
 # --- the other commands -----------------------------------------------------------
 
 policies 'p({expires: 9000})'
-run "$lilyq" sync --yes "${nowhere[@]}" classic.ini p.json
-has "$err" 'error: LQ040' 'sync shows the errors too'
-run "$lilyq" sync --yes "${nowhere[@]}" own.ini p.json
-hasnt "$err" LQ040 'and knows the policies of the entries'
+run "$lilyq" sync --preview "${only_api[@]}" classic.ini p.json
+like "$status $err" '^4 .*: LQ040' 'sync refuses the errors too'
+run "$lilyq" sync --preview "${only_api[@]}" --dlq-retention 14d own.ini p.json
+is "$status $(grep -c LQ040 "$err_file")" '3 0' 'and knows the policies of the entries'
 "$lilyq" plan -q -o definitions classic.ini p.json | jq '.parameters = []' >broker.json
 for file in classic.ini classic.json; do
     run "$lilyq" diff -o json --definitions broker.json "$file" p.json

@@ -3,8 +3,8 @@
 # The code and severity that each slip in a right retry topology gets.
 # tests/hazards/slips.t lets a broker judge such slips.
 
-# shellcheck source=tests/lib/tap.sh
-. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+# shellcheck source=tests/http/lib.sh
+. "${BASH_SOURCE[0]%/*}/../http/lib.sh"
 
 "$root/tests/lib/definitions" <<'END' | jq 'del(.users) | .policies[0, 1]."apply-to" = "queues"' >right.json
 exchange events topic
@@ -45,13 +45,14 @@ findings() {
         jq -r '[.findings[] | .severity[:1] + .code[3:]] | sort | join(",") | if . == "" then "-" else . end'
 }
 
-reserve_port
+only_api
 while read -r expected edit; do
     [[ $expected != '#' ]] || continue
     jq "$words $edit" right.json >slip.json
     jq '(.policies, (.parameters | arrays)) |= reverse' slip.json >reversed.json
     is "$(findings slip.json) $(findings reversed.json)" "$expected $expected" "$edit"
-    run "$lilyq" apply --url "amqp://$closed" --management-url "http://$closed" slip.json
+    [[ $edit != *operator\(* ]] || continue # a plain apply sets no operator policy
+    run "$lilyq" apply --dry-run "${only_api[@]}" slip.json
     is "$(grep -oE 'LQ0[0-9]{2}' "$err_file" | sed s/LQ0/e/ | sort -u)" \
         "$(grep -oE 'e[0-9]+' <<<"$expected" | sort -u)" 'apply names the same errors'
 done <<'END'

@@ -3,7 +3,7 @@
 # One pair of quotes and a comment are no part of a name. Lists, wildcards and
 # invisible characters are, and the commands that declare or compare names warn of them.
 
-. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+. "${BASH_SOURCE[0]%/*}/../http/lib.sh"
 
 # write LINE...: two entries that share these defaults, from line 2 on.
 write() {
@@ -134,8 +134,9 @@ write 'routing_key = orders.#'
 "$lilyq" plan -q -o definitions >exported.json
 run "$lilyq" diff --definitions exported.json
 has "$status $err" '0 lilyq.ini:2: error:' 'diff shows it too'
-run "$lilyq" apply --url not-a-url
-has "$err" 'lilyq.ini:2: error:' 'apply shows it before it connects'
+only_api
+run "$lilyq" apply --dry-run "${only_api[@]}"
+like "$status $err" '^4 .*lilyq.ini:[0-9]+: LQ044' 'apply refuses it'
 run "$lilyq" lint
 has "$out" LQ044 'lint has a finding'
 hasnt "$err" 'lilyq.ini:2: ' 'and shows it once'

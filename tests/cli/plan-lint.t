@@ -1,12 +1,11 @@
 #!/bin/bash
 #
-# plan fails as lint does. apply and sync show the errors of lint, and go on.
+# plan fails as lint does. apply and sync refuse the errors of lint.
 
-# shellcheck source=tests/lib/tap.sh
-. "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
+# shellcheck source=tests/http/lib.sh
+. "${BASH_SOURCE[0]%/*}/../http/lib.sh"
 
-reserve_port
-nowhere=(--url "amqp://$closed" --management-url "http://$closed")
+only_api
 
 # write LINE...: the entry "billing" at line 10, and then these lines.
 write() {
@@ -26,10 +25,10 @@ exits 0 '--fail-on never passes the file'
 has "$err" "$finding" 'but shows the finding with its line and remedy'
 has "$err" 'warning: LQ001' 'and the warnings of lint'
 same "$out_file" quiet.json 'the plan is the same'
-for command in apply 'sync --yes'; do
+for command in 'apply --dry-run' 'sync --preview'; do
     # shellcheck disable=SC2086 # a command and its option
-    run "$lilyq" $command "${nowhere[@]}"
-    is "$status $(grep -c LQ003 "$err_file")" '1 1' "$command shows it once, and goes on to connect"
+    run "$lilyq" $command "${only_api[@]}"
+    is "$status $(grep -c ': LQ003' "$err_file")" '4 1' "$command shows it once, and refuses"
 done
 
 run "$lilyq" plan --fail-on error
@@ -195,8 +194,8 @@ exits 0 'a tiny bound may be meant for tiny messages'
 run "$lilyq" plan --fail-on error
 exits 0 'an entry inherits the unit'
 sed -i 's/256B/256/' lilyq.ini
-run "$lilyq" apply "${nowhere[@]}"
-like "$status $err" '^1 .*error: LQ022.*add the unit' 'apply shows the error, and goes on to connect'
+run "$lilyq" apply --dry-run "${only_api[@]}"
+like "$status $err" '^4 .*: LQ022.*add the unit' 'apply refuses it'
 jq -n '{queues: [{name: "q", exchange_name: "e", routing_key: "k", retention:
     [{(("main", "retry_bucket", "dead_letter") + "_max_" + ("messages", "bytes")): 256}] | add}]}' >tiny.json
 run "$lilyq" plan --fail-on error tiny.json

@@ -6,15 +6,16 @@
 #   peer MODE [CERTIFICATE KEY]  starts peer.py; sets $port and $url
 #   survey ARGUMENT...           runs the driver of survey.c
 #   end_peer                     ends the last peer
+#   only_api                     starts a peer without queues; sets $only_api to the
+#                                options for a run that has this API and no AMQP
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 here=$root/tests/http
 password=s3cret-word
 ok_status=0 io=2 nomem=3 invalid=1 refused=4 lost=5
 
-[[ -x $build/tests/http/survey ]] || bail_out "$build/tests/http/survey is not built"
-
 survey() {
+    [[ -x $build/tests/http/survey ]] || bail_out "$build/tests/http/survey is not built"
     run "$build/tests/http/survey" "$@"
 }
 
@@ -33,6 +34,12 @@ peer() {
         pause 0.05
     done
     bail_out "peer.py did not start: $(<peer.err)"
+}
+
+only_api() {
+    peer vacant
+    reserve_port
+    only_api=(--url "amqp://someone:$password@$closed" --management-url "$url")
 }
 
 end_peer() {

@@ -21,6 +21,8 @@ import harness  # an exception in a thread then fails the script
 DEFINITIONS = b"""{"rabbit_version":"3.10.8","policies":[],"parameters":[],
 "queues":[{"name":"q","durable":true,"auto_delete":false,"arguments":{}}],
 "exchanges":[],"bindings":[]}"""
+NO_QUEUES = b"""{"rabbit_version":"3.10.8","policies":[],"parameters":[],
+"queues":[],"exchanges":[],"bindings":[]}"""
 EXCHANGES = b'[{"name":"x","type":"direct","durable":true}]'
 GOOD = {
     b"exchanges": EXCHANGES,
@@ -190,6 +192,9 @@ def good(path, mode):
         return answer(b"401 Unauthorized", NO_POLICYMAKER)
     if mode == "halting" and kind == b"definitions":
         return chunked(DEFINITIONS[:90])
+    if mode == "vacant" and kind in (b"definitions", b"queues", b"consumers"):
+        empty = b'{"items":[],"total_count":0}' if b"page=1" in path else b"[]"
+        return answer(b"200 OK", NO_QUEUES if kind == b"definitions" else empty)
     if b"page=1" in path:
         count = 2 if mode == "exclusive" else 1
         return answer(b"200 OK", b'{"items":[{"name":"q"}],"total_count":%d}' % count)
