@@ -5,6 +5,7 @@ tests/README.md numbers the rules. Each check yields (rule, text) for what break
 
 import json
 import re
+import shlex
 
 from harness import broker
 from harness.program import DONE, DRIFT, REFUSED
@@ -26,10 +27,10 @@ def state(vhost):
     return {line for line in lines if '"lilyq.' not in line}
 
 
-def errors(result):
-    """Return the rules of lint that a run prints as errors."""
+def errors(result, word="error"):
+    """Return the rules of lint that a run prints as errors, in lines with that word."""
     lines = (result.stdout + result.stderr).splitlines()
-    return {code for line in lines if "error" in line for code in re.findall(r"LQ\d{3}", line)}
+    return {code for line in lines if word in line for code in re.findall(r"LQ\d{3}", line)}
 
 
 def has_own_reason(refused):
@@ -109,6 +110,10 @@ class Deployment:
         synced = yield from self.follow_advice(applied)
         yield from self.check_sync(synced)
         yield from self.check_hazards(gate, applied, edit and edit.hazard)
+        if advice := re.search("accept the harm with (--ignore .*)", synced.stderr):
+            if not errors(synced, "would introduce") <= errors(gate):
+                yield "1, hazard", f"{gate}\n{synced}"
+            yield from self.check_sync(self.run("sync", "--yes", *shlex.split(advice[1])))
         has_changed = state(self.test.vhost) != before
         yield from self.check_against(has_changed)
         if edit and edit.is_declared and not has_changed and first_diff.status == DONE:
@@ -117,10 +122,13 @@ class Deployment:
 
     def check_hazards(self, gate, applied, hazard):
         """Rule 1: the gate, lint and apply print the same errors, and diff notes a policy's."""
-        if errors(gate) != errors(applied):
+        # apply also shows the errors that the former files have left on the broker.
+        if not errors(applied, "would introduce") <= errors(gate) <= errors(applied):
             yield "1, hazard", f"{gate}\n{applied}"
         if not hazard:
             return
+        if applied.status != REFUSED or hazard not in errors(applied, "would introduce"):
+            yield "1, hazard", f"{hazard} is not refused: {applied}"
         (self.directory / "all.json").write_text(self.run("plan", "-o", "definitions").stdout)
         for result in (gate, self.run("lint"),
                        self.run("plan", "-o", "tree", "--fail-on", "error", files=["all.json"])):

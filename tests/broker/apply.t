@@ -127,7 +127,8 @@ name200=$(printf 'n%.0s' {1..170})é$(printf 'n%.0s' {1..3})
 
 new_vhost
 planned want.json kinds.ini
-apply --management-url "http://127.0.0.1:$BROKER_API_PORT" kinds.ini
+apply --management-url "http://127.0.0.1:$BROKER_API_PORT" kinds.ini \
+    --ignore LQ012:flags --ignore LQ013:flags --ignore 'LQ044:größe*'
 exits 0 'applies quorum queues, all flags, and names of any kind'
 definitions got.json
 same got.json want.json 'and they are there as planned'

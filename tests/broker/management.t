@@ -64,7 +64,7 @@ finds 'an empty virtual host' \
     binding-missing\ q{,.retry.v2.1000ms,.retry.v2.2000ms,.dlq.v2} \
     'binding-missing full of options'{,.retry.v2.1000ms,.dlq.v2} \
     binding-missing\ safe{,.dlq.v2}
-apply --no-policies lilyq.ini
+apply --no-policies --ignore 'LQ013:full of options' lilyq.ini
 exits 0 'all is declared'
 finds 'nothing after that'
 

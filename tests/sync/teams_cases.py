@@ -27,15 +27,18 @@ def lint(test, text, status):
 
 
 def warns(result):
-    return bool(re.search("warning: each .* and 'ledger", result.stderr))
+    return bool(re.search("warning: .*each .* and 'ledger", result.stderr))
 
 
 def reports_a_shared_key(test, code):
     ours = entry("mail", **SHARED[code])
     deploy(test, entry("ledger", **SHARED[code]), owner="accounts")
     assert re.search(f"error: {code} .*'ledger", lint(test, ours, 3))
-    assert warns(lilyq(test, ours, "apply", "--dry-run", status=3))
-    assert "and 'ledger" in lilyq(test, ours, "sync", "-n", "-o", "json", status=3).stdout
+    for command in ("apply", "--dry-run"), ("apply",), ("sync", "--yes"):
+        refused = lilyq(test, ours, *command, status=4)
+        assert re.search(f"{code} .*each .* and 'ledger", refused.stderr), refused
+    assert "and 'ledger" in lilyq(test, ours, "sync", "-n", "-o", "json", status=4).stdout
+    lilyq(test, ours, "apply", "--ignore", f"{code}:mail")
     assert warns(lilyq(test, ours, "apply"))
     assert warns(deploy(test, ours, status=3))
     assert code in lint(test, ours, 3)
