@@ -29,7 +29,9 @@ struct lq_vhost_lint {
     struct lq_array warnings; /* struct lq_diag, about lines of those files */
     bool is_part; /* of several: a later lint has what is about no vhost */
     bool only_errors;
-    bool is_deployed; /* the graph is of a broker, even with `input` */
+    /* The graph is of a broker that a run deploys to. With or without `input`,
+       its queues are judged as those of files. */
+    bool is_deployed;
     struct lq_array shared_keys; /* struct lq_shared_key, on such a broker */
     bool lacks_routes; /* the file has no list of exchanges, or of bindings */
     /* Set by a lint that finds no fault in a single object, but for spelling.

@@ -234,7 +234,8 @@ static void check_expires(struct lq_vhost_lint *lint,
                                         [LQ_PURPOSE_DLQ] = "dead-letter"};
     const struct lq_setting expires = lq_setting_of(&under->facts, "x-expires");
     /* a work queue is meant to last if a file gives it a dead-letter route */
-    const bool is_lasting = expires.policy && lint->input &&
+    const bool is_lasting = expires.policy &&
+                            (lint->input || lint->is_deployed) &&
                             node->queue->durable == LQ_LIVE_YES &&
                             lq_live_text(node->queue, "x-dead-letter-exchange");
 
@@ -386,7 +387,8 @@ static void check_bytes(struct lq_vhost_lint *lint,
     const struct lq_setting bytes = lq_setting_of(&node->facts, argument);
 
     /* lint/bounds.c checks the keys of an entry */
-    if (lint->input && bytes.number > 0 && bytes.number < LQ_PLAUSIBLE_BYTES &&
+    if ((lint->input || lint->is_deployed) && bytes.number > 0 &&
+        bytes.number < LQ_PLAUSIBLE_BYTES &&
         (bytes.policy || !lq_vhost_entry(lint, node))) {
         lq_vhost_report_as(
             lint, node, LQ_LINT_BYTES_BELOW_MESSAGE,
