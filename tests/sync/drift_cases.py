@@ -173,7 +173,7 @@ EDITS = {
     "an unchosen entry": (ENTRIES, JOBS_ENTRY + entry("audit"), "", "--only", "jobs"),
     "a forgotten entry": (ENTRIES, "[broker]\nforget = audit\n" + JOBS_ENTRY, "", *OWNER),
     "an owned vhost": (ENTRIES, "[broker]\nowns_vhost = yes\n" + JOBS_ENTRY, "queue 'audit'"),
-    "a rename": (entry(), entry("work", renamed_from="jobs"), "queue 'jobs"),
+    "a rename": (entry() + entry("work"), entry("work", renamed_from="jobs"), "queue 'jobs"),
     "a listed queue": (BOTH, JOBS, "queue 'audit'", *OWNER),
     "a listed policy": (CAPPED, JOBS, "policy 'cap'", *OWNER),
     "a policy in force": (CAPPED, JOBS, "queue 'jobs'"),

@@ -103,6 +103,13 @@ def only_its_own_name_retires_the_old_queue(test):
     assert held(test) == {"jobs": [0, 1, 2], "tasks": [3]}
 
 
+def force_owner_confirms_only_a_file_without_a_listed_queue(test):
+    begin(test, "entries")
+    refused(test, subscribers("entries", tasks="jobs", mail="mail"), "sync", "--yes", "--force-owner")
+    deploy(test, subscribers("entries", tasks="jobs"), "--force-owner")
+    assert held(test) == {"jobs": [0, 1, 2]}
+
+
 def an_empty_queue_does_not_stop_sync(test, kind):
     deploy(test, subscribers(kind, jobs="jobs", mail="mail"))
     renamed = subscribers(kind, tasks="jobs", mail="mail")
@@ -191,7 +198,7 @@ def a_key_that_moves_needs_sync(test, kind, command, owner="shop", *scope):
     if command == "apply":
         follow(test, result)
     else:
-        assert "use 'lilyq sync'," in said, said
+        assert "use sync," in said, said
         deploy(test, moved, owner=owner)
     test.fill([1], key="paid")
     assert held(test) == {"jobs": [0], "mail": [1]}
@@ -232,6 +239,7 @@ if __name__ == "__main__":
           for command in RUNS),
         (only_its_own_name_retires_the_old_queue,),
         *((a_whole_file_is_refused, command) for command in ("apply", "sync")),
+        (force_owner_confirms_only_a_file_without_a_listed_queue,),
         (dead_letters_are_a_backlog,),
         (a_delay_queue_strands_nothing,),
         *((case, kind) for kind in KINDS for case in (

@@ -421,7 +421,9 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         return status;
     }
     status = compare_vhost(run, job);
+    /* lint would find the errors of a state that sync never leaves */
     if (!run->request->survey && !client->busy_lock.name &&
+        !job->topology.report->needs_sync &&
         (status == LQ_OK || job->topology.conflict || job->policies.conflict)) {
         status =
             lq_worse(status, lq_lint_guard_apply(&run->lint_errors, job->vhost,

@@ -368,7 +368,7 @@ static void check_former_names(struct lq_job *job)
             lq_error(
                 diags, queue->place,
                 "queue '%s' would keep its messages and bindings, as apply "
-                "does not rename it to '%s': use 'lilyq sync'",
+                "does not rename it to '%s': use sync",
                 queue->renamed_from, queue->name);
         } else if (has_old != LQ_LIVE_NO) {
             lq_warning(

@@ -118,14 +118,14 @@ static void check_moved_key(const struct lq_successor_case *about,
         return;
     }
     lq_error(diags, added->place,
-             BOTH_GET ", since key '%s' of exchange '%s' moves from queue '%s' "
-                      "to queue '%s': use 'lilyq sync'%s, which also deletes "
-                      "the former binding",
+             BOTH_GET
+             ", since key '%s' of exchange '%s' moves from queue '%s' "
+             "to queue '%s': use %s, which also deletes the former binding",
              added->routing_key, added->source, former, added->destination,
-             !lq_only_has(about->vhost->plan->only, former)
-                 ? lq_format(arena, " with a further '--only %s'",
-                             lq_shell_quoted(arena, former))
-                 : "");
+             lq_only_has(about->vhost->plan->only, former)
+                 ? "sync"
+                 : lq_format(arena, "'lilyq sync' with a further '--only %s'",
+                             lq_shell_quoted(arena, former)));
 }
 
 /* Refuses an apply of files that revert a rename. */
@@ -138,7 +138,7 @@ static void check_reverts(const struct lq_topology *plan,
         if (at->is_reverted && !lq_live_queue(live, at->name)) {
             lq_error(diags, at->place,
                      "queue '%s' had the name '%s', and would keep its "
-                     "messages and bindings: use 'lilyq sync', which renames "
+                     "messages and bindings: use sync, which renames "
                      "it back; if '%s' is meant to be a new queue, add '%s' to "
                      "%s",
                      at->renamed_from, at->name, at->name, at->renamed_from,

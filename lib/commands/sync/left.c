@@ -106,6 +106,12 @@ static void check_successors(struct lq_steps_run *run)
     if (!run->migrate || !(run->refused || may_bind(&run->plan.steps))) {
         return;
     }
+    /* '--force-owner' confirms that the files continue no listed queue */
+    struct lq_owner_job unforced = run->owner;
+    unforced.forces = false;
+    const bool starts_anew =
+        run->owner.forces && lq_owner_mismatch(&unforced, NULL);
+
     for (const struct lq_vhost *at = &run->wanted.first; at; at = at->next) {
         const struct lq_run_part *const deletions =
             lq_run_part_in(run, at->name, false);
@@ -116,7 +122,8 @@ static void check_successors(struct lq_steps_run *run)
                                : &lq_part_at(run, 0)->before,
             .owns_vhost = run->prune && run->prune->owns_vhost,
             .renames = &run->migrate->renames,
-            .prune = deletions ? &deletions->about : run->prune};
+            .prune =
+                deletions && !starts_anew ? &deletions->about : run->prune};
 
         run->diags->vhost = at->name;
         run->refused |= lq_refuse_successors(&about, run->diags);
