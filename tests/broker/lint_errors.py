@@ -162,7 +162,7 @@ OLD_IN_REPLACEMENT = {
     "a new type under a policy with a TTL": (
         lambda test: test.set_policy("^jobs$", {"message-ttl": 3600000}), jobs(), QUORUM, "LQ040"),
     "a new limit with a list as a name": (
-        None, jobs(exchange_name="shop,mail"), jobs(exchange_name="shop,mail", limit=2000), "LQ044"),
+        None, jobs(exchange_name="a,b"), jobs(exchange_name="a,b", limit=2000), "LQ044"),
     "a new limit without a dead-letter exchange": (
         None, lost("jobs"), lost("jobs", max_length=5), "LQ047"),
     "a rename under a policy with expires": (

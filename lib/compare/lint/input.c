@@ -476,6 +476,31 @@ static enum lq_status lint_graph(const void *context,
     return lint_beside(job->input, job->vhost, &check, out);
 }
 
+/* Gives lint_queues() the state, the files or the source, and says which. */
+static enum lq_status read_queues(const struct lint_input *input,
+                                  const struct lq_vhost *vhost,
+                                  struct lq_vhost_lint *check,
+                                  struct lq_live *out)
+{
+    const struct lilyq_source *const source = input->request->options->source;
+
+    if (input->state) {
+        *out = *input->state;
+        check->is_deployed = true;
+        check->file = lq_wanted_file(input->request->wanted);
+        if (vhost) {
+            check->shared_keys = lq_shared_keys(vhost->all, out);
+        }
+        return LQ_OK;
+    }
+    const enum lq_status status = vhost ? read_input(input, vhost->all, out)
+                                        : read_live(input->request, out);
+    if (status == LQ_OK && (vhost || source->definitions)) {
+        check->file = out->source;
+    }
+    return status;
+}
+
 /*
  * Lints all queues: those of a vhost of definitions files, with its entries, or
  * those of the source if `vhost` is NULL.
@@ -502,26 +527,12 @@ static enum lq_status lint_queues(struct lint_input *input,
     if (!live || !graph || !warnings) {
         return LQ_NOMEM;
     }
-    enum lq_status status = LQ_OK;
-    if (input->state) {
-        *live = *input->state;
-        check.is_deployed = true;
-    } else {
-        status = vhost ? read_input(input, vhost->all, live)
-                       : read_live(input->request, live);
-    }
+    enum lq_status status = read_queues(input, vhost, &check, live);
     if (status != LQ_OK) {
         return status;
     }
-    if (input->state && vhost) {
-        check.shared_keys = lq_shared_keys(vhost->all, live);
-    }
     check.warnings = *warnings;
     check.lacks_routes = vhost && lacks_routes(input->request->wanted);
-    check.file =
-        vhost || input->state || input->request->options->source->definitions
-            ? live->source
-            : NULL;
     if (check.version.known) {
         live->version = lq_format(input->arena, "%u.%u", check.version.major,
                                   check.version.minor);
