@@ -197,8 +197,9 @@ def replaces_a_key_whose_publishers_have_stopped(test):
     deploy(test, entry())
     test.fill(range(5))
     await_arrivals(test, "jobs", 5)
+    test.fill([5])  # which the statistics show only during the run
     deploy(test, entry(routing_key="new"))
-    assert take(test, "jobs") == [*range(5)]
+    assert take(test, "jobs") == [*range(6)]
 
 
 def takes_the_word_that_publishers_have_stopped(test):

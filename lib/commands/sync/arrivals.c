@@ -100,9 +100,18 @@ static struct lq_array list_rekeyed(const struct lq_vhost_change *change,
     return queues;
 }
 
+static bool has_grown(const struct rekeyed *queue,
+                      const struct lq_publishes_seen *first,
+                      const struct lq_publishes_seen *last)
+{
+    return lq_queue_publishes(first, queue->name) !=
+           lq_queue_publishes(last, queue->name);
+}
+
 /*
  * A rate would still show publishers who have just stopped, and is 0 whenever a
  * channel reports late. So this watches the totals, if a queue was used lately.
+ * Their first growth may be older than the run, and only starts another watch.
  */
 static enum lq_status watch(struct lq_session *session,
                             const struct lq_array *queues,
@@ -118,13 +127,20 @@ static enum lq_status watch(struct lq_session *session,
         status = lq_queue_got_publishes(session, first, at->name, &is_used);
     }
     *last = *first;
-    if (status != LQ_OK || !is_used) {
-        return status;
+    if (status == LQ_OK && is_used) {
+        lq_hooks_notice(session->hooks,
+                        "watching whether publishers still use a former key");
     }
-    lq_hooks_notice(session->hooks,
-                    "watching whether publishers still use a former key");
-    status = lq_session_sleep(session, WATCH_MILLIS);
-    return status == LQ_OK ? lq_publishes_read(session, last) : status;
+    for (int round = 0; status == LQ_OK && is_used && round < 2; ++round) {
+        *first = *last;
+        status = lq_session_sleep(session, WATCH_MILLIS);
+        status = status == LQ_OK ? lq_publishes_read(session, last) : status;
+        is_used = false;
+        for (size_t i = 0; i < queues->count; ++i) {
+            is_used |= has_grown(lq_array_at(queues, i), first, last);
+        }
+    }
+    return status;
 }
 
 /* The set of the exchanges that the messages between two readings may pass. */
@@ -200,8 +216,7 @@ enum lq_status lq_refuse_keys_in_use(struct lq_session *session,
         const struct lq_live_binding *const way =
             only_way(at, before->live, is_known ? &busy : NULL);
 
-        if (way && (!is_known || lq_queue_publishes(&first, at->name) !=
-                                     lq_queue_publishes(&last, at->name))) {
+        if (way && (!is_known || has_grown(at, &first, &last))) {
             lq_map_keep(refused, at->name, way);
             lq_error(session->diags, NULL,
                      "%s queue '%s', which would lose key '%s' of exchange "
