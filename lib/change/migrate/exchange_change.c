@@ -161,7 +161,7 @@ static enum lq_status plan_exchange(struct lq_exchange_changes *changes,
         return LQ_NOMEM;
     }
     lq_array_add(&changes->items, &change, arena);
-    add_steps(change, change->why && !obstacle && !refusal, live, out);
+    add_steps(change, change->why && !obstacle, live, out);
     if (change->why && refusal) {
         lq_error(changes->session->diags, planned->place,
                  "exchange '%s': %s; %s", planned->name, change->why, refusal);

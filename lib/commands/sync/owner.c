@@ -342,7 +342,8 @@ void lq_run_check_others(struct lq_steps_run *run)
                      "cannot %s: %s lists it; first remove it from that "
                      "owner's file, and deploy that",
                      change->text, lq_keeper_text(other, diags->arena));
-        } else if (other.owner) {
+        } else if (other.owner && !(run->refused && change->last->change)) {
+            /* the refusal of an exchange's new type names that owner */
             lq_warning(diags, NULL,
                        "the run will %s, which %s lists too; that "
                        "owner's next sync may change it back",
