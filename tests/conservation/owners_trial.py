@@ -363,7 +363,8 @@ class Trial:
             found["unnamed rename"] = givers - {*planned, *former.values()}
         if run.command[0] != "sync" or "--only" in run.command:
             found["half a rename or move"] = givers | {
-                old for new, old in former.items() if run.command[0] == "apply" and new not in ready}
+                old for new, old in former.items()
+                if run.command[0] == "apply" and new not in ready}
         if run.command[0] == "migrate" and "--policies" not in run.command:
             found["migrate changes no policy"] = {
                 each.name for each in objects_in(run.file) - present if isinstance(each, Policy)

@@ -105,7 +105,7 @@ def only_its_own_name_retires_the_old_queue(test):
 
 def force_owner_confirms_only_a_file_without_a_listed_queue(test):
     begin(test, "entries")
-    refused(test, subscribers("entries", tasks="jobs", mail="mail"), "sync", "--yes", "--force-owner")
+    refused(test, subscribers("entries", tasks="jobs", mail="mail"), *RUNS["sync"], "--force-owner")
     deploy(test, subscribers("entries", tasks="jobs"), "--force-owner")
     assert held(test) == {"jobs": [0, 1, 2]}
 
