@@ -268,7 +268,7 @@ def reports_what_the_canary_saw(shop):
 
 
 def apply_entry(shop):
-    limits = "".join(f"retention.{role}_max_{unit} = 1000\n" for unit in ("messages", "bytes")
+    limits = "".join(f"retention.{role}_max_{unit} = 10000000\n" for unit in ("messages", "bytes")
                      for role in ("main", "retry_bucket", "dead_letter"))
     (shop.directory / "lilyq.ini").write_text(
         "[queue:jobs]\nexchange_name = work\nrouting_key = jobs\nqueue_type = classic\n" + limits)

@@ -2,9 +2,11 @@
 
 import sys
 
+import pika
+
 from harness import broker
 from harness.mcp_client import Server
-from harness.shop import API, BOTH, run_cases
+from harness.shop import AMQP, API, BOTH, run_cases
 
 FAILED = {"NServiceBus.FailedQ": "billing"}
 
@@ -103,6 +105,25 @@ def takes_null_for_an_optional_argument(shop):
         assert server.call("retry", queue=None, **given, **unset)["done"] == 2
 
 
+def leaves_room_for_waiting_retries(shop):
+    shop.declare("small", max_length=8, overflow="reject-publish")
+    shop.declare("small.wait", message_ttl=300000, dead_letter_exchange="",
+                 dead_letter_routing_key="small")
+    shop.put(2, "small.wait")
+    shop.put(5, headers={"NServiceBus.FailedQ": "small"})
+    with Server(shop) as server:
+        server.call("retry", "'limit' 4 leaves room", queue="dead")
+        assert server.call("retry", queue="dead", limit=4)["count"] == 4
+
+
+def risks_nothing_that_it_cannot_see(shop):
+    shop.put(1, "billing")
+    shop.channel.basic_publish("", "dead", "", pika.BasicProperties(timestamp=1, headers=FAILED))
+    with Server(shop) as server:
+        server.call("retry", "use the server setting LILYQ_MANAGEMENT_URL", queue="dead")
+        assert server.call("discard", queue="dead", olderThan="1h")["count"] == 0
+
+
 def refuses_without_shell_advice(shop):
     """The client checks the wording. The command line gives options for each of these."""
     shop.declare("small", max_length=1, overflow="reject-publish")
@@ -155,7 +176,8 @@ CASES = {fails_beside_another_reader: BOTH, sees_through_a_misleading_name: API,
          previews_with_queue_reasons_and_warnings: BOTH, admits_copies_in_a_preview: API,
          says_that_failures_may_follow: API, takes_null_for_an_optional_argument: API,
          refuses_without_shell_advice: BOTH, gives_null_for_what_is_unknown: BOTH,
-         warns_of_a_retry_that_fills_its_destination: API}
+         warns_of_a_retry_that_fills_its_destination: API,
+         leaves_room_for_waiting_retries: API, risks_nothing_that_it_cannot_see: AMQP}
 
 if __name__ == "__main__":
     raise SystemExit(run_cases(CASES, sys.argv[1:]))

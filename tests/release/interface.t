@@ -97,7 +97,11 @@ for verb in discard retry; do
 done
 LILYQ_MANAGEMENT_URL=${management#*=} refill export.jsonl
 observe wrong-count dlq discard --expect 5 orders
-observe replay dlq replay -o json --expect 6 --allow-no-consumer orders
+# A further message, whose time is only a bound, gives the report a warning.
+api POST "exchanges/$vhost/amq.default/publish" '{"routing_key": "orders.dlq.v2",
+    "properties": {"timestamp": 1}, "payload": "", "payload_encoding": "string"}' >/dev/null
+observe replay dlq replay -o json --expect 6 --allow-no-consumer --before 2999-01-01 \
+    --include-undated --skip-refused orders
 observe verify dlq verify -o json
 queue other | cat - migrate.ini >partly.ini
 observe partly apply --no-preflight partly.ini
