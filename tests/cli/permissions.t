@@ -96,6 +96,11 @@ input=$root/tests/data/plan/documented/input.ini
 is "$(replay_grants "$input" orders.created) $(replay_grants "$input" orders.created.dlq.v2)" \
     '3 3' 'an operator may use the replay exchanges of an entry'
 is "$(replay_grants "$input" other)" 0 'and no other'
+for number in $(seq 50); do
+    sed -n "/^\[queue:/,\$ { s/orders\.created/q$number/; p }" "$input"
+done >fifty.ini
+is "$(replay_grants fifty.ini q50) $(replay_grants fifty.ini other)" '3 0' \
+    'also if only the first digits of their names fit'
 is "$(replay_grants plain.ini other)" 3 'unless their names make the patterns too long'
 
 # --- the command -----------------------------------------------------------------

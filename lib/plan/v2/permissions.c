@@ -387,26 +387,33 @@ static enum lq_status build_migrator(const struct lq_topology *topology,
 }
 
 /*
- * Adds the replay exchanges of the main and dead-letter queues. Their names are
- * digests: if these make the pattern too long, it matches every such name.
+ * Adds the replay exchanges of the main and dead-letter queues. Their names end
+ * in digests. If these make the pattern too long, it matches only their first
+ * digits, or else any digest.
  */
 static struct lq_pattern with_replays(struct lq_pattern pattern,
                                       const struct lq_topology *topology,
                                       struct lq_arena *arena)
 {
-    struct lq_array names = {.item_size = sizeof(const char *)};
-    struct lq_pattern exact = pattern;
+    for (size_t digits = 16; digits >= 4; digits /= 2) {
+        struct lq_array names = {.item_size = sizeof(const char *)};
+        struct lq_pattern tried = pattern;
 
-    for (size_t i = 0; i < 2 * topology->logical_count; ++i) {
-        const struct lq_logical *const logical = &topology->logicals[i / 2];
-        const char *const name = lq_replay_exchange_name(
-            i % 2 ? logical->dead_letter_queue : logical->entry->name, arena);
+        for (size_t i = 0; i < 2 * topology->logical_count; ++i) {
+            const struct lq_logical *const logical = &topology->logicals[i / 2];
+            const char *const name = lq_format(
+                arena, "%.*s",
+                (int)(strlen(LQ_REPLAY_EXCHANGE_PREFIX) + digits),
+                lq_replay_exchange_name(i % 2 ? logical->dead_letter_queue
+                                              : logical->entry->name,
+                                        arena));
 
-        lq_array_add(&names, &name, arena);
-    }
-    add_alternative(&exact, &names, "", arena);
-    if (exact.length <= LQ_PATTERN_MAX_LENGTH) {
-        return exact;
+            lq_array_add(&names, &name, arena);
+        }
+        add_alternative(&tried, &names, digits < 16 ? ".*" : "", arena);
+        if (tried.length <= LQ_PATTERN_MAX_LENGTH) {
+            return tried;
+        }
     }
     pattern.text = lq_format(arena, "%s|^lilyq\\.replay\\.", pattern.text);
     pattern.length = strlen(pattern.text);
