@@ -250,6 +250,14 @@ def a_plain_queue_that_gets_the_retries_is_a_warning(test):
     assert re.search("warning: each retry .* queue 'jobs' and 'audit'", result.stderr), result
 
 
+def a_forgotten_policy_is_accepted(test, kind):
+    test.set_policy(".*", {"expires": 3600000})
+    team = Team(test)
+    file = write(team, "forget = theirs\n" + jobs() if kind == "entries"
+                 else retrying(lilyq_forget=["theirs"]))
+    assert "LQ040" not in team.run("sync", "--yes", file).stderr
+
+
 def only_the_chosen_entries_count(test):
     team = Team(test, text=jobs() + jobs("other", auto_delete="true"))
     team.run("apply", "--only", "jobs")
@@ -261,7 +269,8 @@ def without_the_api(test, name):
     team, file = prepare(test, row)
     team.has_api = False
     team.run("apply", file, *refusal(team, ["apply", file], row[3]))
-    assert KNOWN in team.run("apply", file).stderr
+    result = team.run("apply", file)
+    assert re.search(f"warning: {row[3]} .*has these queues already", result.stderr), result
 
 
 def without_a_preflight_every_error_is_new(test):
@@ -307,6 +316,7 @@ CASES = [
     (a_subscriber_deploys_once_the_other_team_has_its_own_exchange,),
     *((a_dead_letter_exchange_of_the_broker_is_no_error, command) for command in ("apply", "sync")),
     (a_plain_queue_that_gets_the_retries_is_a_warning,),
+    *((a_forgotten_policy_is_accepted, kind) for kind in ("entries", "definitions")),
     (only_the_chosen_entries_count,),
     *((without_the_api, name) for name in (
         "the first retry of an auto-delete queue", "a second entry with one key",

@@ -179,19 +179,21 @@ static bool is_present(const struct present_errors *present,
             lq_map_get(&present->ids, error_id(finding->code, other, arena)));
 }
 
-/* Adds the problem for one error, and notes how to accept it. */
+/*
+ * Adds the problem for one error, and notes how to accept it. `known` says that
+ * the broker has the error; NULL: the run would introduce it.
+ */
 static void report(struct lq_introduced *found,
-                   const struct lq_lint_finding *finding, bool is_known)
+                   const struct lq_lint_finding *finding, const char *known)
 {
     struct lq_arena *const arena = found->diags->arena;
     const char *const code = lq_lint_rule(finding->code)->code;
     const char *const label = lq_lint_label(finding, arena);
 
-    if (is_known) {
+    if (known) {
         if (++found->known_count <= SHOWN_MAX) {
-            lq_warning(found->diags, &finding->place,
-                       "%s %s%s; the broker has this error already", code,
-                       label, finding->text);
+            lq_warning(found->diags, &finding->place, "%s %s%s; %s", code,
+                       label, finding->text, known);
         }
         return;
     }
@@ -228,6 +230,10 @@ enum lq_status lq_introduced_find(struct lq_introduced *found,
                                      .ids.arena = arena,
                                      .declared.arena = arena,
                                      .migrated.arena = arena};
+    const char *const known =
+        after ? "the broker has this error already"
+              : "the broker has these queues already, and only the management "
+                "API shows whether their bindings are new";
     struct lq_lint_report errors;
     enum lq_status status = lq_lint_errors(
         &(struct lq_lint_request){
@@ -245,7 +251,8 @@ enum lq_status lq_introduced_find(struct lq_introduced *found,
 
         if (!at->reason) {
             report(found, at,
-                   after == before || is_present(&present, after, at));
+                   after == before || is_present(&present, after, at) ? known
+                                                                      : NULL);
         }
     }
     return lq_arena_status(arena, status);

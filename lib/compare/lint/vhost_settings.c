@@ -3,6 +3,7 @@
 
 #include "compare/lint/run.h"
 #include "core/base/text.h"
+#include "core/model/removal.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -221,6 +222,18 @@ static bool delays_for_lasting(const struct lq_queue_node *node)
            lq_queue_number(served, "x-expires") < 0;
 }
 
+/* Whether the files accept the broker's policy that gives a setting. */
+static bool is_forgotten(const struct lq_vhost_lint *lint,
+                         const struct lq_queue_node *node, const char *argument)
+{
+    const struct lq_live_policy *const policy =
+        lq_setting_of(&node->facts, argument).policy;
+
+    return policy && lint->input &&
+           lq_removal_of(lint->input, LQ_FORGET, lint->graph->live->vhost,
+                         policy->name);
+}
+
 /*
  * The next three checks judge `node` by the settings of `under`, which is the
  * node itself or a copy from lq_node_under().
@@ -239,7 +252,8 @@ static void check_expires(struct lq_vhost_lint *lint,
                             node->queue->durable == LQ_LIVE_YES &&
                             lq_live_text(node->queue, "x-dead-letter-exchange");
 
-    if (expires.value && (node->purpose != LQ_PURPOSE_WORK || is_lasting)) {
+    if (expires.value && (node->purpose != LQ_PURPOSE_WORK || is_lasting) &&
+        !is_forgotten(lint, under, "x-expires")) {
         lq_vhost_report_as(
             lint, node,
             expires.policy ? LQ_LINT_POLICY_DELETES : LQ_LINT_QUEUE_EXPIRES,
@@ -259,7 +273,7 @@ static void check_overflow(struct lq_vhost_lint *lint,
         lq_str_equal_or_null(lq_live_text(node->queue, "x-overflow"),
                              "reject-publish") &&
         !is_set_to(under, "x-overflow", "reject-publish") &&
-        length_limit(under)) {
+        length_limit(under) && !is_forgotten(lint, under, "x-overflow")) {
         lq_vhost_report(lint, node, LQ_LINT_OVERFLOW_POLICY,
                         "%s overrides reject-publish: when full, the queue "
                         "still confirms what is published, and drops its "
@@ -274,7 +288,8 @@ static void check_lowered(struct lq_vhost_lint *lint,
                           const char *argument, enum lq_lint_code code)
 {
     if (lq_live_argument(&node->queue->arguments, argument) &&
-        lq_setting_of(&under->facts, argument).policy) {
+        lq_setting_of(&under->facts, argument).policy &&
+        !is_forgotten(lint, under, argument)) {
         lq_vhost_report(
             lint, node, code, "%s is in force, and below the queue's own %s%s",
             lq_vhost_setting(lint, under, argument), argument,
