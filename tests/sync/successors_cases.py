@@ -66,6 +66,39 @@ def a_recognised_rename_is_refused(test, kind, command, *scope):
     assert held(test) == {"tasks": [0, 1, 2, 3]}
 
 
+def a_rename_with_other_bindings_strands_no_backlog(test, kind, way):
+    def renamed(**more):
+        files = subscribers(kind, tasks="jobs", mail="mail", **more)
+        if kind == "entries":
+            return files + "[bindings:tasks]\nexchange_name = shop\nrouting_keys = more\n"
+        return {**files, "bindings": [*files["bindings"], binding("shop", "tasks", "more")]}
+
+    begin(test, kind)
+    assert BOTH_GET in words(refused(test, renamed(), "apply").stderr)
+    said = words(refused(test, renamed(), "sync", "--yes").stderr)
+    assert "3 messages would stay behind in queue 'jobs'" in said and "retire" in said, said
+    if way == "rename":
+        option = re.search(r"with (--rename \S+),", said)[1]
+        lilyq(test, renamed(), "sync", "--yes", *option.split())
+    else:
+        lilyq(test, renamed(removal="retire"), "sync", "--yes")
+    test.fill([3])
+    assert held(test) == ({"tasks": [0, 1, 2, 3]} if way == "rename"
+                          else {"jobs": [0, 1, 2], "tasks": [3]})
+
+
+def migrate_takes_the_queues_beside_a_key_that_moves(test):
+    deploy(test, subscribers("definitions", jobs="jobs", mail="mail", post="post"))
+    edited = subscribers("definitions", jobs="new", mail="other", post="mail")
+    assert "'migrate --only'" in words(refused(test, edited, "migrate").stderr)
+    lilyq(test, edited, "migrate", "--only", "jobs")
+    test.fill([0], key="jobs")
+    deploy(test, edited)
+    test.fill([1], key="new")
+    test.fill([2], key="mail")
+    assert held(test) == {"jobs": [0, 1], "post": [2]}
+
+
 def a_whole_file_is_refused(test, command):
     def document(name):
         return {"vhosts": [{"name": test.vhost.name}]} | {
@@ -232,6 +265,9 @@ def a_key_on_both_queues_is_no_move(test, kind, command):
 
 if __name__ == "__main__":
     raise SystemExit(run_cases([
+        *((a_rename_with_other_bindings_strands_no_backlog, kind, way)
+          for kind in KINDS for way in ("rename", "retire")),
+        (migrate_takes_the_queues_beside_a_key_that_moves,),
         *((a_recognised_rename_is_refused, kind, command, *scope)
           for kind in KINDS for command in RUNS for scope in ((), ("--only", "tasks"))),
         *((unrelated_queues_have_a_way, kind, command, removal)

@@ -15,30 +15,6 @@
 
 #define BOTH_GET "both queues would get each message"
 
-/*
- * The bindings that a run adds to main queues, by their lq_route_id(). Those of
- * a queue whose replacement is unfinished may only be coming back.
- */
-static struct lq_map new_routes(const struct lq_topology *plan,
-                                const struct lq_live *live)
-{
-    struct lq_binding_index bound = {live, {.arena = live->arena}};
-    struct lq_map routes = {.arena = live->arena};
-
-    for (size_t i = 0; i < plan->binding_count; ++i) {
-        const struct lq_binding *const at = &plan->bindings[i];
-
-        if (at->role == LQ_ROLE_MAIN && !at->to_exchange &&
-            at->ownership != LQ_EXTERNAL &&
-            lq_binding_index_has(&bound, at) == LQ_LIVE_NO &&
-            !lq_live_queue(live, lq_name_join(live->arena, at->destination,
-                                              LQ_TEMPORARY_SUFFIX))) {
-            lq_map_keep(&routes, lq_route_id(*at, NULL, live->arena), at);
-        }
-    }
-    return routes;
-}
-
 /* Whether the user has said that a queue ends without a successor. */
 static bool is_retired(const struct lq_successor_case *about, const char *queue)
 {
@@ -106,6 +82,34 @@ static void check_rename(const struct lq_successor_case *about,
     }
 }
 
+/*
+ * Refuses a sync that gives a new queue a key of a queue which has left the
+ * files, and leaves that one its messages. Returns whether it has.
+ */
+static bool refuse_backlog(const struct lq_successor_case *about,
+                           const char *former, const struct lq_binding *added,
+                           struct lq_diags *diags)
+{
+    struct lq_arena *const arena = about->live->arena;
+    const char *const harm =
+        lq_queue_named(about->vhost->all, former) ||
+                lq_live_queue(about->live, added->destination)
+            ? NULL
+            : harm_of_rename(about, former);
+
+    if (harm) {
+        lq_error(diags, added->place,
+                 "%s, since its key '%s' moves to new queue '%s': if that is "
+                 "its new name, sync with --rename %s, which moves the "
+                 "messages; otherwise add '%s' to %s",
+                 harm, added->routing_key, added->destination,
+                 lq_shell_quoted(arena, lq_format(arena, "%s=%s", former,
+                                                  added->destination)),
+                 former, lq_removal_key(about->vhost->all, LQ_RETIRE));
+    }
+    return harm;
+}
+
 /* Refuses to add `added` beside the binding of the same key to `former`. */
 static void check_moved_key(const struct lq_successor_case *about,
                             const char *former, const struct lq_binding *added,
@@ -113,19 +117,21 @@ static void check_moved_key(const struct lq_successor_case *about,
 {
     struct lq_arena *const arena = about->live->arena;
 
-    if (unbinds(about, former) || is_retired(about, former) ||
-        lq_exchange_picks_one(lq_live_exchange(about->live, added->source))) {
+    if (lq_exchange_picks_one(lq_live_exchange(about->live, added->source))) {
         return;
     }
     lq_error(diags, added->place,
              BOTH_GET
              ", since key '%s' of exchange '%s' moves from queue '%s' "
-             "to queue '%s': use %s, which also deletes the former binding",
+             "to queue '%s': use %s, which also deletes the former binding%s",
              added->routing_key, added->source, former, added->destination,
              lq_only_has(about->vhost->plan->only, former)
                  ? "sync"
                  : lq_format(arena, "'lilyq sync' with a further '--only %s'",
-                             lq_shell_quoted(arena, former)));
+                             lq_shell_quoted(arena, former)),
+             about->renames && !about->prune
+                 ? "; 'migrate --only' takes the other queues first"
+                 : "");
 }
 
 /* Refuses an apply of files that revert a rename. */
@@ -171,7 +177,7 @@ bool lq_refuse_successors(const struct lq_successor_case *about,
     lq_vhost_revert(&vhost, &renames);
     const struct lq_diff_document drift =
         lq_find_renames(about->wanted, &vhost, live, about->owns_vhost);
-    const struct lq_map routes = new_routes(vhost.plan, live);
+    const struct lq_map routes = lq_new_routes(vhost.plan, live);
 
     if (!about->renames) {
         check_reverts(drift.plan, live, diags);
@@ -191,8 +197,14 @@ bool lq_refuse_successors(const struct lq_successor_case *about,
                 ? lq_map_get(&routes, lq_route_id(*at->binding, NULL, arena))
                 : NULL;
 
-        if (added && !lq_map_get(&suggested, lq_name_entry(at->name, arena))) {
+        if (!added || lq_map_get(&suggested, lq_name_entry(at->name, arena)) ||
+            is_retired(about, at->name)) {
+            continue;
+        }
+        if (!unbinds(about, at->name)) {
             check_moved_key(about, at->name, added, diags);
+        } else if (refuse_backlog(about, at->name, added, diags)) {
+            lq_map_keep(&suggested, at->name, at);
         }
     }
     return diags->error_count > errors;

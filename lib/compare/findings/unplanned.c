@@ -328,3 +328,23 @@ void lq_judge_unplanned(const struct lq_unplanned_case *about,
     }
     lq_diff_remove(diff, LQ_VERDICT_UNSAID, NULL, arena);
 }
+
+struct lq_map lq_new_routes(const struct lq_topology *plan,
+                            const struct lq_live *live)
+{
+    struct lq_binding_index bound = {live, {.arena = live->arena}};
+    struct lq_map routes = {.arena = live->arena};
+
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
+
+        if (at->role == LQ_ROLE_MAIN && !at->to_exchange &&
+            at->ownership != LQ_EXTERNAL &&
+            lq_binding_index_has(&bound, at) == LQ_LIVE_NO &&
+            !lq_live_queue(live, lq_name_join(live->arena, at->destination,
+                                              LQ_TEMPORARY_SUFFIX))) {
+            lq_map_keep(&routes, lq_route_id(*at, NULL, live->arena), at);
+        }
+    }
+    return routes;
+}

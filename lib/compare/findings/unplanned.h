@@ -32,6 +32,14 @@ bool lq_finding_is_stray(const struct lq_finding *finding);
 const char *lq_route_id(struct lq_binding binding, const char *vhost,
                         struct lq_arena *arena);
 
+/*
+ * The bindings of main queues that a plan has and `live` lacks, by their
+ * lq_route_id(), in the arena of `live`. Those of a queue whose replacement is
+ * unfinished may only be coming back, and are left out.
+ */
+struct lq_map lq_new_routes(const struct lq_topology *plan,
+                            const struct lq_live *live);
+
 /* Whether a plan binds anything with the exchange and the key of `binding`. */
 bool lq_plan_has_key(const struct lq_topology *plan,
                      const struct lq_binding *binding);
