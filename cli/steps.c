@@ -231,7 +231,7 @@ static enum exit_code report_drift(struct invocation *invocation)
     if (buckets > 0 && drift >= 0) {
         report_warning(invocation,
                        "left %s to the next sync: run it once all consumers "
-                       "have the new delays",
+                       "have the new delays, and all publishers any new key",
                        lq_counted(invocation->arena, buckets, "former bucket"));
     }
     if (drift <= 0 && retiring == 0) {

@@ -68,6 +68,7 @@ def leaves_former_buckets_to_the_next_sync(test, edit, owner, *options):
     consumer = consume(test)
     result = lilyq(test, after, "sync", "--yes", *options, owner=owner)
     assert LEFT in words(result.stderr) and "in sync" not in result.stderr, result
+    assert "all publishers any new key" in words(result.stderr), result
     assert "do not delete" in result.stdout + result.stderr, result
     assert {FORMER, NEW} <= queues(test)
     assert not owner or f"queue {FORMER}" in listed(test)
@@ -111,7 +112,8 @@ def saved_steps_leave_former_buckets(test, consumed):
         stop(test, consumer)
     else:
         consumer = consume(test)
-    assert LEFT in words(lilyq(test, delayed(700), "sync", "--steps", "steps.json").stderr)
+    for _ in "the run", "its repetition":
+        assert LEFT in words(lilyq(test, delayed(700), "sync", "--steps", "steps.json").stderr)
     assert FORMER in queues(test) and "mail" not in queues(test)
     deploy(test, delayed(700))
     assert FORMER not in queues(test)

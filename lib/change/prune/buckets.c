@@ -3,6 +3,7 @@
 #include "change/prune/deletions.h"
 #include "change/prune/retire.h"
 #include "change/prune/unwanted.h"
+#include "compare/findings/unplanned.h"
 #include "compare/findings/verdict.h"
 #include "core/base/text.h"
 #include "core/state/planned.h"
@@ -53,78 +54,64 @@ static void postpone(const struct lq_prune_case *about,
     lq_steps_add(about->postponed, &step, about->live->arena);
 }
 
-/* Whether the run binds the key of a binding to another queue. */
-static bool key_moves(const struct lq_prune_case *about,
-                      const struct lq_binding *binding)
+/* Is equal for the binding of an entry's queue, and a bucket that needs it. */
+static const char *return_id(const char *entry, const char *exchange,
+                             const char *key, struct lq_arena *arena)
 {
-    for (size_t i = 0; i < about->plan->binding_count; ++i) {
-        const struct lq_binding *const at = &about->plan->bindings[i];
+    return lq_format(arena, "%s\n%s\n%s", entry, exchange, key);
+}
 
-        if (lq_str_equal(at->source, binding->source) &&
-            lq_str_equal(at->routing_key, binding->routing_key) &&
-            lq_live_is_bound(about->original, at) == LQ_LIVE_NO) {
-            return true;
-        }
+/* Adds a postponed bucket's entry, and its return_id(), to a set. */
+static void note_bucket(const struct lq_live_queue *bucket, const char *entry,
+                        struct lq_map *needed)
+{
+    const char *const exchange = lq_live_text(bucket, "x-dead-letter-exchange");
+    const char *const key = lq_live_text(bucket, "x-dead-letter-routing-key");
+
+    lq_map_keep(needed, entry, bucket);
+    if (exchange && key) {
+        lq_map_keep(needed, return_id(entry, exchange, key, needed->arena),
+                    bucket);
     }
-    return false;
 }
 
 /*
- * Whether a consumer that retries through a former bucket needs a binding: to
- * a bucket, to its dead-letter queue, or back from that bucket. A key that
- * moves cannot stay, or both queues would get each message.
+ * Postpones the unbinds that a consumer with former delays would notice: those
+ * of its buckets and its dead-letter queue, and of the key with which a bucket
+ * returns. A key that moves cannot stay, or both queues would get each message.
+ * The exchanges of those bindings stay too.
  */
-static bool serves_bucket(const struct lq_prune_case *about,
-                          const struct lq_binding *binding, const char *bucket)
+static void postpone_routes(const struct lq_prune_case *about,
+                            const struct lq_diff *findings,
+                            const struct lq_map *needed)
 {
     struct lq_arena *const arena = about->live->arena;
-    const char *const entry = lq_name_entry(bucket, arena);
-
-    if (!lq_str_equal(binding->destination, entry)) {
-        return lq_str_equal(lq_name_entry(binding->destination, arena), entry);
-    }
-    const struct lq_live_arguments *const arguments =
-        &lq_live_queue(about->live, bucket)->arguments;
-    const struct lq_live_argument *const exchange =
-        lq_live_argument(arguments, "x-dead-letter-exchange");
-    const struct lq_live_argument *const key =
-        lq_live_argument(arguments, "x-dead-letter-routing-key");
-
-    return exchange && key &&
-           lq_str_equal_or_null(exchange->text, binding->source) &&
-           lq_str_equal_or_null(key->text, binding->routing_key) &&
-           !key_moves(about, binding);
-}
-
-/* Whether the object of a postponed deletion needs that of a finding. */
-static bool needs(const struct lq_prune_case *about, const struct lq_step *step,
-                  const struct lq_finding *finding)
-{
-    if (finding->binding) {
-        return !step->binding && !finding->to_exchange &&
-               serves_bucket(about, finding->binding, step->name);
-    }
-    return step->binding && lq_str_equal(step->binding->source, finding->name);
-}
-
-static void postpone_needed(const struct lq_prune_case *about,
-                            const struct lq_diff *findings,
-                            enum lq_resource resource)
-{
-    const size_t count = about->postponed->items.count;
+    const struct lq_map moved = lq_new_routes(about->plan, about->original);
+    struct lq_map sources = {.arena = arena};
 
     for (size_t i = 0; i < findings->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(findings, i);
-        /* the names of entries are made for each pair */
-        const struct lq_arena_mark mark = lq_arena_mark(about->live->arena);
-        bool is_needed = false;
 
-        for (size_t k = 0; at->resource == resource && !is_needed && k < count;
-             ++k) {
-            is_needed = needs(about, lq_step_at(about->postponed, k), at);
+        if (!at->binding || at->to_exchange || !would_go(about, at)) {
+            continue;
         }
-        lq_arena_release(about->live->arena, &mark);
-        if (is_needed && would_go(about, at)) {
+        const struct lq_binding *const binding = at->binding;
+        const char *const entry = lq_name_entry(at->name, arena);
+
+        if (lq_str_equal(entry, at->name)
+                ? lq_map_get(needed, return_id(entry, binding->source,
+                                               binding->routing_key, arena)) &&
+                      !lq_map_get(&moved, lq_route_id(*binding, NULL, arena))
+                : lq_map_get(needed, entry) != NULL) {
+            postpone(about, at);
+            lq_map_keep(&sources, binding->source, at);
+        }
+    }
+    for (size_t i = 0; i < findings->findings.count; ++i) {
+        const struct lq_finding *const at = lq_diff_at(findings, i);
+
+        if (at->resource == LQ_EXCHANGE && lq_map_get(&sources, at->name) &&
+            would_go(about, at)) {
             postpone(about, at);
         }
     }
@@ -136,6 +123,7 @@ void lq_postpone_buckets(const struct lq_prune_case *about,
     struct lq_arena *const arena = about->live->arena;
     const struct lq_array names = lq_entries_with_new_buckets(about);
     struct lq_map consumed = {.arena = arena};
+    struct lq_map needed = consumed; /* of note_bucket() */
 
     for (size_t i = 0; i < names.count; ++i) {
         const struct lq_live_queue *const queue =
@@ -162,10 +150,12 @@ void lq_postpone_buckets(const struct lq_prune_case *about,
               lq_queue_named(about->plan, entry) &&
               lq_prune_chooses(about, at->name, arena)))) {
             postpone(about, at);
+            note_bucket(lq_live_queue(about->live, at->name), entry, &needed);
         }
     }
-    postpone_needed(about, findings, LQ_BINDING);
-    postpone_needed(about, findings, LQ_EXCHANGE);
+    if (needed.count > 0) {
+        postpone_routes(about, findings, &needed);
+    }
     lq_diff_remove_postponed(findings, about->postponed, arena);
 }
 

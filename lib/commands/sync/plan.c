@@ -58,6 +58,16 @@ static enum lq_status choose(struct lq_steps_run *run)
     return lq_choose(vhost->all, names, run->diags, &vhost->plan);
 }
 
+/* What waits for the next sync is no drift of this one. */
+static void remove_postponed(const struct lq_steps_run *run)
+{
+    for (size_t i = 0; i < run->parts.count; ++i) {
+        lq_diff_remove_postponed(&run->drift->diff,
+                                 &lq_part_at(run, i)->postponed,
+                                 run->diags->arena);
+    }
+}
+
 enum lq_status lq_run_compare(const struct lq_steps_run *run)
 {
     const struct lq_diags before = *run->diags;
@@ -68,10 +78,8 @@ enum lq_status lq_run_compare(const struct lq_steps_run *run)
     if (status == LQ_OK) {
         lq_diags_rewind(run->diags, &before);
     }
-    for (size_t i = 0; status == LQ_OK && i < run->parts.count; ++i) {
-        lq_diff_remove_postponed(&run->drift->diff,
-                                 &lq_part_at(run, i)->postponed,
-                                 run->diags->arena);
+    if (status == LQ_OK) {
+        remove_postponed(run);
     }
     return status;
 }
@@ -877,6 +885,10 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
         return status;
     }
     describe(run, before.items.count);
+    /* a run without steps does not compare again */
+    if (run->apply && run->plan.steps.items.count == 0) {
+        remove_postponed(run);
+    }
     if (run->refused) {
         return LQ_REFUSED;
     }
