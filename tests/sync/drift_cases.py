@@ -286,7 +286,7 @@ def keeps_the_queue_of_a_rescue_file(test, *options):
     deploy(test, document, *options)
 
 
-def reads_a_listed_policy_only_for_the_report(test):
+def names_a_listed_policy_without_writing_the_list(test):
     user = f"{test.vhost.name}-deployer"
     test.vhost.put_user(user, broker.setting("PASSWORD"), "management")
     broker.api("PUT", f"permissions/{test.vhost.name}/{user}",
@@ -294,11 +294,13 @@ def reads_a_listed_policy_only_for_the_report(test):
     lilyq(test, CAPPED, "apply", *OWNER)
     assert "policy 'cap'" in remains(test, JOBS, *OWNER, "--username", user)
     broker.api("DELETE", f"policies/{test.vhost.name}/cap")
+    assert not remains(test, JOBS, *OWNER)
+    assert "policy cap" not in owner_cases.listed(test)
     assert not remains(test, JOBS, *OWNER, "--username", user)
 
 
 CASES = [
-    (reads_a_listed_policy_only_for_the_report,),
+    (names_a_listed_policy_without_writing_the_list,),
     (keeps_the_queue_of_a_rescue_file, "--owns-vhost"),
     (keeps_the_queue_of_a_rescue_file, "--rename", "audit=log"),
     *((keeps_the_mark_after_a_restore_of, what)
