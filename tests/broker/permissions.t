@@ -12,6 +12,7 @@ odd='größe (a|b)$/x^{1}'
 {
     printf '[broker]\npolicies = no\n' # they need a tag, and no permission
     queue orders.created 'retry_attempts = 2'
+    echo '# lilyq:ignore LQ044 that is its name'
     queue "$odd" 'queue_type = quorum' 'dead_letter_exchange = [dead]+' |
         sed 's/^exchange_name = .*/exchange_name = or?ders/'
     queue theirs 'topology_ownership = external' 'retry_attempts = 1' \
