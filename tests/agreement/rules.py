@@ -33,6 +33,11 @@ def errors(result, word="error"):
     return {code for line in lines if word in line for code in re.findall(r"LQ\d{3}", line)}
 
 
+def introduced(result):
+    """Return the errors that a run refuses, except those that need another queue of the broker."""
+    return errors(result, "would introduce") - errors(result, "which the files do not have")
+
+
 def has_own_reason(refused):
     """Whether a refused run says more than that it is refused, and does not ask for consent."""
     return (len(refused.stderr.splitlines()) > 1
@@ -111,7 +116,7 @@ class Deployment:
         yield from self.check_sync(synced)
         yield from self.check_hazards(gate, applied, edit and edit.hazard)
         if advice := re.search("accept the harm with (--ignore .*)", synced.stderr):
-            if not errors(synced, "would introduce") <= errors(gate):
+            if not introduced(synced) <= errors(gate):
                 yield "1, hazard", f"{gate}\n{synced}"
             yield from self.check_sync(self.run("sync", "--yes", *shlex.split(advice[1])))
         has_changed = state(self.test.vhost) != before
@@ -123,11 +128,11 @@ class Deployment:
     def check_hazards(self, gate, applied, hazard):
         """Rule 1: the gate, lint and apply print the same errors, and diff notes a policy's."""
         # apply also shows the errors that the former files have left on the broker.
-        if not errors(applied, "would introduce") <= errors(gate) <= errors(applied):
+        if not introduced(applied) <= errors(gate) <= errors(applied):
             yield "1, hazard", f"{gate}\n{applied}"
         if not hazard:
             return
-        if applied.status != REFUSED or hazard not in errors(applied, "would introduce"):
+        if applied.status != REFUSED or hazard not in introduced(applied):
             yield "1, hazard", f"{hazard} is not refused: {applied}"
         (self.directory / "all.json").write_text(self.run("plan", "-o", "definitions").stdout)
         for result in (gate, self.run("lint"),

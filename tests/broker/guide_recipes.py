@@ -135,6 +135,8 @@ def a_managed_broker(shop):
     broker.api("PUT", f"vhost-limits/{vhost}/max-queues", {"value": 100})
     theirs = [broker.api("GET", each) for each in (path, f"vhost-limits/{vhost}")]
     write_definitions(reader, "shop")
+    reader.follow(heading, (4, "priority"), part=slice(1))
+    reader.prepare("lilyq apply --ignore LQ059")
     reader.follow(heading, *[(3, "add its name to 'lilyq_forget'")] * 2)
     change_file(reader, '.lilyq_forget = ["provider-defaults"]')
     reader.follow(heading, *[(3, "raise the priority")] * 2)

@@ -56,20 +56,38 @@ def the_same_event_from_a_topic_exchange(shop):
     check_services_hold(reader, [0], [0])
 
 
-def the_same_event_as_another_entry(shop):
-    reader = Reader(shop)
+def refused_beside_another_entry(reader):
+    """Deploy an entry of ledger on 'billing', and try to subscribe. Return ledger's next file."""
     theirs = ("[broker]\nowner = ledger\npolicy_name = ledger\n[queue:ledger.invoices]\n"
               "exchange_name = ledger\nrouting_key = invoice.paid\nretry_attempts = 3\n"
               f"queue_type = quorum\n{LIMITS}")
     reader.write("ledger.ini",
                  theirs.replace("exchange_name = ledger", "exchange_name = billing"))
     reader.prepare("lilyq apply ledger.ini")
+    reader.write("lilyq.ini", SUBSCRIBER + LIMITS)
+    reader.follow(SAME_EVENT, DONE, (4, "--ignore LQ003:mail.invoices"), part=slice(2))
+    return theirs + THEIR_SECTIONS
+
+
+def the_same_event_once_another_entry_has_moved(shop):
+    reader = Reader(shop)
+    reader.write("lilyq.ini", refused_beside_another_entry(reader))
+    reader.follow(SAME_EVENT, IN_SYNC, part=slice(2, None))
     subscribe(reader)
+    retry(reader, "ledger", "ledger.invoices")
+    check_services_hold(reader, [], [0])
+
+
+def the_same_event_as_another_entry(shop):
+    reader = Reader(shop)
+    moved = refused_beside_another_entry(reader)
+    reader.prepare("lilyq sync --yes --ignore LQ003:mail.invoices")
+    check_subscription(reader)
     retry(reader, "billing", "ledger.invoices")
     check_services_hold(reader, [0], [0])
 
     reader.publish(3, "billing", "invoice.paid")
-    reader.write("lilyq.ini", theirs + THEIR_SECTIONS)
+    reader.write("lilyq.ini", moved)
     reader.follow(SAME_EVENT, IN_SYNC, part=slice(2, None))
     check_services_hold(reader, [0, 1, 2], [0, 1, 2])
     check_subscription(reader)
@@ -118,5 +136,6 @@ def a_new_exchange(shop):
     change_route(shop, "sales", "orders.created")
 
 
-CASES = [the_same_event_as_another_entry, a_new_exchange, a_new_routing_key,
+CASES = [the_same_event_as_another_entry,
+         the_same_event_once_another_entry_has_moved, a_new_exchange, a_new_routing_key,
          the_same_event_from_a_topic_exchange, the_readme_s_further_bindings]

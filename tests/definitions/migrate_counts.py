@@ -350,7 +350,7 @@ def keeps_the_route_of_a_queue_that_a_rollback_leaves_old(test):
         return definitions(queue("jobs", **arguments), queue("mail", **arguments),
                            policies=[policy("all", "^[a-z]+$", max_length=99, **keys)])
 
-    run(test, document({}, route), "apply")
+    run(test, document({}, route), "apply", "--ignore", "LQ047")
     broker.api("PUT", f"vhost-limits/{test.vhost.name}/max-queues", {"value": 5})
     interrupt(test, document(route, {}), signal.SIGTERM, MOMENTS["first deletion"], "--policies")
     await_policy(test, "mail", {"max-length": 99, "dead-letter-exchange": "amq.fanout"})

@@ -466,8 +466,9 @@ def refuses_a_shorter_ttl_behind_a_backlog(test):
 
 
 def refuses_a_former_policy_for_the_new_queue(test):
-    deploy(test, definitions(queue("jobs"), policies=[
-        policy("size", "^jobs$", max_length=20, dead_letter_exchange="amq.fanout")]))
+    run(test, definitions(queue("jobs"), policies=[
+        policy("size", "^jobs$", max_length=20, dead_letter_exchange="amq.fanout")]),
+        "apply", "--ignore", "LQ047:jobs")
     after = definitions(queue("jobs", dead_letter_exchange="amq.fanout"),
                         policies=[policy("size", "^jobs$", max_length=100000)])
     with listed(test, Worker(test)):

@@ -100,7 +100,8 @@ def takes_no_cycle_of_expiry_for_a_way_out(test):
 
     deploy(test, document("failed", message_ttl=600000))
     test.fill(range(2))
-    said = writes_nothing(test, document("later", message_ttl=600000), *SYNC)
+    said = writes_nothing(test, document("later", message_ttl=600000), *SYNC,
+                          "--ignore", "LQ048:jobs")
     assert "queue 'jobs' would lose" in said and "'--expect 2'" in said, said
     assert "dead-letters-dropped" not in risks(test, document("later"))
 
@@ -115,12 +116,12 @@ def follows_a_rejection_through_another_delay_queue(test, *options):
 
     deploy(test, document("jobs.wait", "shop"))
     test.fill(range(2))
-    after = document("jobs.delay", "nowhere")
+    after, accepted = document("jobs.delay", "nowhere"), ("--ignore", "LQ047:jobs.delay")
     if "--rename" in options:
         assert "'--expect 2'" in writes_nothing(test, after, *SYNC, *options)
-        run(test, after, *SYNC, *options, "--expect", "2", "--owns-vhost")
+        run(test, after, *SYNC, *options, "--expect", "2", "--owns-vhost", *accepted)
     else:
-        run(test, after, *SYNC, *options, status=3)
+        run(test, after, *SYNC, *options, *accepted, status=3)
         run(test, after, "prune", "--expect", "0", *options)
         assert bindings_of(test, "jobs.wait") == [("later", "", "{}")]
 
@@ -215,7 +216,7 @@ def adds_up_what_policies_and_routes_drop(test):
     after = {**failures("new"), "policies": [policy("short", "^dead$", max_length=1)]}
     assert "'--expect 5'" in writes_nothing(test, after, *SYNC)
     assert "up to 5 messages" in writes_nothing(test, after, *SYNC, "--expect", "0-3")
-    run(test, after, "migrate", "--policies", "--expect", "5")
+    run(test, after, "migrate", "--policies", "--expect", "5", "--ignore", "LQ047:jobs")
 
 
 def refuses_a_type_that_cuts_the_route_of_an_empty_queue(test, *command):
@@ -238,7 +239,7 @@ def waits_for_a_delay_whose_key_loses_its_route(test):
 
     deploy(test, document("old", "a"))
     test.fill(range(5), key="a")
-    run(test, document("new", "b"), "migrate")
+    run(test, document("new", "b"), "migrate", "--ignore", "LQ047:delay")
     assert sorted(test.take()) == [*range(5)]
 
 
@@ -250,7 +251,7 @@ def names_the_policy_whose_route_an_empty_queue_loses(test):
 
     deploy(test, document())
     catch_all = {**policy("all", ".*", max_length=99), "priority": 2}
-    said = risks(test, document(catch_all))["dead-letters-dropped"]
+    said = risks(test, document(catch_all), "--ignore", "LQ059:jobs")["dead-letters-dropped"]
     assert "queue 'jobs'" in said and "policy 'failures'" in said, said
     assert not risks(test, document({**catch_all, "priority": 0}))
 
