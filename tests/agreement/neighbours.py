@@ -23,6 +23,7 @@ from rules import has_own_reason, state
 OWNERS = ("shop", None)
 WAYS = ("advice", "sync")  # with "advice", apply and the printed commands run before sync
 OUR_RETRY = "our retry"
+ACCEPTED = "--ignore", "LQ003"
 HINT = re.compile(rf"--owner[ =]'?{teams.THEIR_OWNER}|--(rename|retire)[ =]'?ledger")
 
 # Each row is played in every valid combination of its neighbours, forms, edits and owners.
@@ -99,6 +100,12 @@ def drawn(seeds):
     return (random.Random(seed).choice(choices)._replace(seed=seed) for seed in seeds)
 
 
+def shares_retries(neighbour, files):
+    """Whether our files subscribe to the key with which the neighbour's entry retries."""
+    return "routing_key = paid" in neighbour.entries and any(
+        teams.MAIL.items() <= keys.items() for keys in teams.queues(files).values())
+
+
 class OtherTeam:
     """Declares a neighbour's objects in an empty virtual host, and observes them."""
 
@@ -171,8 +178,11 @@ class Deployment:
         self.log = log  # of every Result
         neighbour, form, old, new = scenario.parts()
         self.team = OtherTeam(test, neighbour)
+        shared = shares_retries(neighbour, old)
+        self.begins_to_share = shares_retries(neighbour, new) and not shared
         if teams.queues(old):
-            test.lilyq.require("apply", *teams.write(old, form, test.file.parent))
+            test.lilyq.require("apply", *ACCEPTED * shared,
+                               *teams.write(old, form, test.file.parent))
         if form.by_hand:
             test.vhost.channel.queue_bind("mail", "events", "paid")
         self.files = teams.write(new, form, test.file.parent)
@@ -203,11 +213,17 @@ class Deployment:
         if self.state != before:
             if result.status == REFUSED:
                 yield "written", f"{sorted(self.state ^ before)} after {result}"
-            yield from self.check_team(result)
+            yield from self.check_team(result, ACCEPTED[0] in arguments)
+        if (result.status == REFUSED and self.begins_to_share and ACCEPTED[0] not in arguments
+                and f"accept the harm with {' '.join(ACCEPTED)}" in result.stderr):
+            return (yield from self.run(*arguments, *ACCEPTED))
         return result
 
-    def check_team(self, result):
-        """The team keeps its objects and messages, and gets our retries only after a warning."""
+    def check_team(self, result, is_accepted):
+        """The team keeps its objects and messages.
+
+        Its entry gets our retries only if the run accepts that, and a plain queue after a warning.
+        """
         self.topology = self.test.vhost.topology()
         if lost := self.team.lost_objects(self.topology):
             yield "objects", f"{lost} are gone after {result}"
@@ -217,7 +233,10 @@ class Deployment:
             yield "messages", f"{wrong} arrive after {result}"
         warnings = "".join(re.findall("warning: (?!.*--rename).*", result.stderr))
         for queue, body in self.reached.keys() - before.keys():
-            if body == OUR_RETRY and f"'{queue}'" not in warnings:
+            if body == OUR_RETRY and self.begins_to_share:
+                if not is_accepted:
+                    yield "not refused", f"our retries reach '{queue}' after {result}"
+            elif body == OUR_RETRY and f"'{queue}'" not in warnings:
                 yield "no warning", f"our retries reach '{queue}' after {result}"
 
     def check_limit(self, diff):

@@ -37,8 +37,8 @@ def reports_a_shared_key(test, code):
     for command in ("apply", "--dry-run"), ("apply",), ("sync", "--yes"):
         refused = lilyq(test, ours, *command, status=4)
         assert re.search(f"{code} .*each .* and 'ledger", refused.stderr), refused
-    assert "and 'ledger" in lilyq(test, ours, "sync", "-n", "-o", "json", status=4).stdout
     lilyq(test, ours, "apply", "--ignore", f"{code}:mail")
+    assert "and 'ledger" in lilyq(test, ours, "sync", "-n", "-o", "json", status=3).stdout
     assert warns(lilyq(test, ours, "apply"))
     assert warns(deploy(test, ours, status=3))
     assert code in lint(test, ours, 3)
@@ -52,7 +52,8 @@ def takes_no_former_entry_for_a_neighbour(test, owner, keys):
     deploy(test, entry() + entry("ledger", **SHARED["LQ003"]), owner=owner)
     ours = entry() + entry("mail", **SHARED["LQ003"], **keys)
     assert "LQ003" not in lint(test, ours, 0)
-    assert not warns(lilyq(test, ours, "apply", "--dry-run", owner=owner, status=3))
+    refused = lilyq(test, ours, "apply", "--dry-run", owner=owner, status=4)  # as half a rename
+    assert not warns(refused) and "LQ003" not in refused.stderr, refused
 
 
 def lints_as_the_owner_that_the_file_names(test):
@@ -101,15 +102,16 @@ def publish_events(test):
 def reverts_a_type(test, neighbour, mistake, team, has_owners):
     agreed = (STOPPED, "--force-owner") if has_owners else (STOPPED,)
 
-    def sync(owner, document):
-        return deploy(test, document, *agreed, owner=owner if has_owners else None)
+    def sync(owner, document, *options):
+        return deploy(test, document, *agreed, *options, owner=owner if has_owners else None)
 
     kind, theirs = LEDGERS[neighbour]
     headers = {"event": "paid"} if kind == "headers" else {}
     files = {"accounts": theirs, "shop": subscriber("mail", kind, "paid", **headers)}
     for owner, document in files.items():
         sync(owner, document)
-    sync("shop", subscriber("mail", mistake, "paid", **headers))
+    gets_retries = ("--ignore", "LQ003:mail") * (neighbour == "entry")
+    sync("shop", subscriber("mail", mistake, "paid", **headers), *gets_retries)
     warning = "will no longer get every message"
     for form in ("text", "markdown", "json"):
         review = lilyq(test, files[team], "sync", "--dry-run", *agreed, "-o", form, status=3,
@@ -319,8 +321,8 @@ HARMLESS = {
         with_relay({"type": "direct"}, keys=[PAID]))}
 
 
-def deploy_beside_ledger(test, document, *keys):
-    deploy(test, document)
+def deploy_beside_ledger(test, document, *keys, options=()):
+    deploy(test, document, *options)
     test.vhost.channel.queue_declare("ledger", durable=True)
     for key in keys:
         test.vhost.channel.queue_bind("ledger", "relay", key)
@@ -368,7 +370,7 @@ def replaces_an_exchange_under_a_hold(test):
 
 def refuses_an_internal_exchange_that_only_retries_would_reach(test):
     retry = {"queues": [queue("jobs.retry", message_ttl=1000, dead_letter_exchange="relay")]}
-    deploy_beside_ledger(test, with_relay() | retry, PAID)
+    deploy_beside_ledger(test, with_relay() | retry, PAID, options=("--ignore", "LQ047"))
     result = deploy(test, with_relay(relay={"internal": True, "type": "topic"}) | retry, STOPPED,
                     status=4)
     assert re.search("queue 'ledger'.* keep the exchange's flags", words(result.stderr)), result
