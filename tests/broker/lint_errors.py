@@ -165,6 +165,10 @@ OLD_IN_REPLACEMENT = {
         None, jobs(exchange_name="a,b"), jobs(exchange_name="a,b", limit=2000), "LQ044"),
     "a new limit without a dead-letter exchange": (
         None, lost("jobs"), lost("jobs", max_length=5), "LQ047"),
+    "a renamed subscriber": (
+        their_entry, SUBSCRIBER,
+        jobs("post", exchange_name="mail", routing_key="mail", renamed_from="mail")
+        + section("post", "billing", "paid"), "LQ003"),
     "a rename under a policy with expires": (
         their_policy(expires=3600000), jobs(),
         jobs("tasks", routing_key="jobs", renamed_from="jobs"), "LQ040"),

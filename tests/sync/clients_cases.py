@@ -112,7 +112,8 @@ def saved_steps_leave_former_buckets(test, consumed):
         stop(test, consumer)
     else:
         consumer = consume(test)
-    for _ in "the run", "its repetition":
+    # steps that leave a bucket do so again; steps that delete it are the next sync then
+    for _ in range(2 if consumed == "in the review" else 1):
         assert LEFT in words(lilyq(test, delayed(700), "sync", "--steps", "steps.json").stderr)
     assert FORMER in queues(test) and "mail" not in queues(test)
     deploy(test, delayed(700))

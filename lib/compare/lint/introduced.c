@@ -23,6 +23,7 @@ struct present_errors {
     struct lq_map ids;           /* set of error_id() */
     struct lq_map declared; /* set of the queues and entries that the run adds
                                or binds; for an entry, also changes */
+    bool shares_key;        /* some queues share their retries */
     struct lq_map migrated; /* set of the entries and queues with a temporary
                                queue, whose bindings prove nothing */
 };
@@ -116,6 +117,8 @@ static enum lq_status find_present(const struct lq_introduced *found,
         for (size_t i = 0; status == LQ_OK && i < report.findings.count; ++i) {
             const struct lq_lint_finding *const at = lq_lint_at(&report, i);
 
+            present->shares_key |=
+                !with_files && at->code == LQ_LINT_SHARED_ROUTING_KEY;
             if (!with_files || is_in_place(present, at)) {
                 lq_map_keep(&present->ids,
                             error_id(at->code, subject_of(at), arena), at);
@@ -164,6 +167,12 @@ static bool is_present(const struct present_errors *present,
         lq_map_get(&present->ids, error_id(finding->code, name, arena));
 
     if (lq_map_get(&present->migrated, name)) {
+        return true;
+    }
+    /* the broker's lint names the team that retries, and the files' lint does
+       not find a subscriber under its former name */
+    if (finding->code == LQ_LINT_SHARED_ROUTING_KEY && !finding->other &&
+        name != subject_of(finding) && present->shares_key) {
         return true;
     }
     if (finding->literal) {

@@ -298,7 +298,9 @@ static void check_shared_keys(struct lq_vhost_lint *lint)
 
         if (!at->queue->logical && at->is_foreign) {
             lq_vhost_report(lint, lq_graph_node(lint->graph, at->queue->name),
-                            LQ_LINT_SHARED_ROUTING_KEY, "%s", at->text);
+                            LQ_LINT_SHARED_ROUTING_KEY,
+                            "%s; the waiting queue is the other team's",
+                            at->text);
         }
     }
 }
