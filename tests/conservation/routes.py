@@ -128,7 +128,8 @@ class Deployment:
         scenario, traffic, lilyq = self.scenario, self.traffic, self.lilyq
         for name, document in ("old", scenario.old), ("new", scenario.new):
             Path(lilyq.directory, f"{name}.json").write_text(json.dumps(document, indent=1))
-        lilyq.require("apply", "old.json")
+        lilyq.require("apply", *lilyq.acceptance("old.json"), "old.json")
+        self.options += lilyq.acceptance("new.json")  # so that the messages decide
         before = advice.export(lilyq.vhost)
         with balanced(lilyq) if broker.nodes() else contextlib.nullcontext():
             backlog = scenario.backlog * BACKLOG

@@ -222,8 +222,10 @@ class Deployment:
         scenario, traffic, lilyq = self.scenario, self.traffic, self.lilyq
         for name, document in ("old", scenario.old), ("new", scenario.new):
             Path(lilyq.directory, f"{name}.json").write_text(json.dumps(document, indent=1))
-        lilyq.require("apply", *scenario.scope * ("--owner" in scenario.scope), "old.json")
-        before, command = advice.export(lilyq.vhost), ("sync", *scenario.scope, "new.json")
+        lilyq.require("apply", *scenario.scope * ("--owner" in scenario.scope),
+                      *lilyq.acceptance("old.json"), "old.json")
+        before = advice.export(lilyq.vhost)
+        command = "sync", *scenario.scope, *lilyq.acceptance("new.json"), "new.json"
         for name in SIBLING, *scenario.filled:
             traffic.send(scenario.route_to(name))
         with contextlib.ExitStack() as running:

@@ -150,8 +150,6 @@ class Operator(advice.Operator):
         scenario = self.scenario
         reason = scenario.refusal or scenario.obstacle
         for line in result.stderr.splitlines():
-            if re.search(r": error: LQ\d+ |^ +the same applies to ", line):
-                continue  # lint's errors refuse nothing
             if reason and "warning: " not in line and not re.search(reason, line) and any(
                     f"'{name}'" in line for name in ("events", *scenario.renames.values())):
                 yield "refusal", line

@@ -1,5 +1,6 @@
 """Runs the program under test."""
 
+import json
 import os
 import re
 import subprocess
@@ -75,6 +76,12 @@ class Lilyq:
         driver.program = os.environ["VECTORS"]
         found = re.search(r"\tsync\t.*?\t(--yes\t.*)", driver.require("diff", *arguments).stdout)
         return found[1].split("\t") if found else []
+
+    def acceptance(self, file):
+        """Return the options that accept the errors which lint finds in a drawn file alone."""
+        findings = json.loads(self.run("lint", "-o", "json", file).stdout)["findings"]
+        return sorted({f"--ignore={each['code']}:{each['queue']}" for each in findings
+                       if each["severity"] == "error"})
 
     def require(self, *arguments):
         """Run a command that the scenario depends on."""

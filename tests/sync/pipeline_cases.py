@@ -319,7 +319,8 @@ def reviews_the_same_with_its_lock(test):
     deploy(test, JOBS)
     document = {**LIMITED, "policies": [policy("all", ".*", message_ttl=3600000,
                                                dead_letter_exchange="nowhere")]}
-    plain, waiting = (run(test, document, "sync", "-n", *more, status=3) for more in ((), WAIT))
+    plain, waiting = (run(test, document, "sync", "-n", "--ignore", "LQ047:jobs", *more, status=3)
+                      for more in ((), WAIT))
     assert (plain.stdout, plain.stderr) == (waiting.stdout, waiting.stderr), waiting
 
 

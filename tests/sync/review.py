@@ -60,6 +60,7 @@ class Scenario:
         self.named(self.old, "queues", self.work[0])["arguments"]["x-dead-letter-exchange"] = "dlx"
         self.options = ["--owns-vhost"] if seed % 3 == 1 else ["--against", "old.json"]
         self.options.append("--expect=0-99")  # an edit may take a backlog's dead-letter route
+        self.options.append("--ignore=LQ040:parked")  # or let its dead-letter queue expire
         self.present_options = []  # that a steps file cannot give
         self.renames = {}
         if self.is_whole:
