@@ -318,7 +318,8 @@ def sets_messages_aside_to_go_back(test, kind):
     ledger, worker = Ledger(), Worker(test, declaring(*names), queues=names)
     after = typed("quorum", *names, **AT_LEAST_ONCE if kind == "at-least-once" else {})
     with listed(test, worker), alarm_that_catches_messages(test, ledger, *names) as held:
-        result = switch(test, after, held, *HASTY, status=5)
+        accepted = ("--ignore", "LQ047:jobs") * (kind == "at-least-once")
+        result = switch(test, after, held, *HASTY, *accepted, status=5)
         assert set(kinds(test).values()) == {"classic"}, result
         await_handling(worker, ledger)
     assert "aside" in result.stderr and not rescue_files(test), result
