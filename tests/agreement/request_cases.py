@@ -51,7 +51,8 @@ class Shop:
         test.vhost.put_user(self.user, broker.setting("PASSWORD"), tag)
         broker.api("PUT", f"permissions/{test.vhost.name}/{self.user}",
                    dict.fromkeys(("configure", "write", "read"), ".*"))
-        test.lilyq.require("apply", "--owner", "shop", self.write(Drift(0)))
+        accepted = (f"--ignore=LQ047:{each['name']}" for each in more_queues)
+        test.lilyq.require("apply", "--owner", "shop", *accepted, self.write(Drift(0)))
         for name, (messages, _) in COUNTS.items():
             test.fill(range(messages), key=name)
         test.vhost.channel.basic_qos(prefetch_count=1)

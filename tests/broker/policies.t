@@ -6,7 +6,9 @@
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
-input=$root/tests/data/plan/quorum/input.ini
+input=input.ini
+sed '/^\[queue:K/i # lilyq:ignore LQ044 that is its name' \
+    "$root/tests/data/plan/quorum/input.ini" >"$input"
 options=(--broker-version "$release" --dlq-retention 7d)
 print_plan "$input" >plan.json
 

@@ -105,7 +105,7 @@ write "$(policy p idle 0 '"max-length": 1')"' | .bindings += [
     {source: "in", destination: "work", routing_key: "w.*"},
     {source: "orders", destination: "idle", routing_key: "work"}]'
 "$lilyq" plan -q --fail-on never lilyq.ini d.json >plan.json
-apply plan.json lilyq.ini d.json "${managed[@]}" --policies
+apply plan.json lilyq.ini d.json "${managed[@]}" --policies --ignore LQ003:work
 exits 0 'entries and definitions are applied together, from a saved plan'
 run "$lilyq" diff --url "$url" "${managed[@]}" --policies --owns-vhost lilyq.ini d.json
 is "$status $out" '0 ' 'and are in sync'

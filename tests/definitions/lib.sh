@@ -13,11 +13,11 @@ write() {
     jq "$1" base.json >d.json
 }
 
-# deploy FILTER: a new vhost has before.json, which is base.json changed by jq
+# deploy FILTER [OPTION...]: a new vhost has before.json, which is base.json changed by jq
 deploy() {
     new_vhost
     jq "$1" base.json >before.json
-    apply before.json "${managed[@]}"
+    apply before.json "${managed[@]}" "${@:2}"
     ((status == 0)) || bail_out "$err"
 }
 

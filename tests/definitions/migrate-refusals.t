@@ -180,7 +180,7 @@ write '.exchanges += (["fed", "behind", "front", "shovelled", "delayed", "upstre
     | .bindings += ([["front", "behind"], ["hash", "hashed"]]
     | map({source: .[0], destination: .[1], destination_type: "exchange", routing_key: "1"}))'
 mv d.json base.json
-apply base.json "${managed[@]}"
+apply base.json "${managed[@]}" --ignore LQ047:wait
 api PUT "policies/$vhost/f" '{"pattern": "^(fed|front)$", "definition": {"federation-upstream-set": "all"}}'
 uri=amqp://$BROKER_USER:$BROKER_PASSWORD@127.0.0.1:$BROKER_PORT/$vhost
 api PUT "parameters/shovel/$vhost/direct" "{\"value\": {\"src-uri\": \"$uri\",

@@ -82,7 +82,7 @@ write "$(policy "$winner" a 0 '"dead-letter-exchange": "rest", "message-ttl": 90
     | $(policy "$loser" . 0 '"max-length": 5000')
     | .bindings = [{source: \"rest\", destination: \"b\"}]"
 cp d.json before.json
-apply before.json "${managed[@]}" --policies
+apply before.json "${managed[@]}" --policies --ignore LQ059:a
 wait_until 'the statistics show the winner' is_reported
 pika 'channel.basic_publish("", "a", "waits")'
 jq '.policies[0].pattern = "^a$"' before.json >d.json
@@ -137,7 +137,7 @@ LILYQ_PASSWORD=$user_password run "$lilyq" diff "${tenant[@]}" "$loser.json"
 has "$out" "$instead exchange 'in'" 'but of the policy that an exchange reports'
 has "$out" "$instead queue 'a'" 'or a queue'
 jq '.policies[0].priority = 1' "$loser.json" >d.json
-on_broker sync --yes d.json
+on_broker sync --yes --ignore LQ059:a d.json
 exits 0 'a higher priority ends the drift'
 
 # The loser of a tie may win it on a new queue, and on a temporary queue.
@@ -238,7 +238,7 @@ done
 route='"dead-letter-exchange": "rest"'
 lazy="$(policy lazy '^a' 1 "$route, \"queue-mode\": \"lazy\"")
     | .queues[0].arguments = {\"x-queue-type\": \"quorum\"}"
-deploy "$lazy | $(policy limited '^b' 1 "$route, \"delivery-limit\": 3")"
+deploy "$lazy | $(policy limited '^b' 1 "$route, \"delivery-limit\": 3")" --ignore LQ038
 compare before.json
 like "$status $out" "^3 .*queue 'a': dead-letter-exchange is not set.*'lazy' because of queue-mode," \
     'a queue that ignores the policy with its dead-letter exchange is drift'

@@ -16,7 +16,7 @@ jq -n '{exchanges: [{name: "dead", type: "direct"}, {name: "rest", type: "fanout
                    {source: "topics", destination: "dlq", routing_key: "dead.*"}]}' |
     jq "$(policy alternate dead 0 '"alternate-exchange": "rest"') |
         $(policy route expiring 0 '"dead-letter-exchange": "dead"')" >base.json
-apply base.json "${managed[@]}"
+apply base.json "${managed[@]}" --ignore LQ047:limited
 pika 'for queue in ["expiring", "limited"] * 2:
     channel.basic_publish("", queue, "")'
 refused 4 "policy 'p': the change of 'alternate-exchange' would" \

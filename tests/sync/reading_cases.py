@@ -16,6 +16,7 @@ from sync_cases import SCHEMA, request, review, save
 OLD = definitions(queue("jobs"))
 NEW = definitions(queue("jobs", max_length=1000))
 READ = "--read-messages"
+NO_ROUTE = "--ignore=LQ047:jobs"  # for later messages with the key 'b'
 UNREAD = "only the run can check the sizes, headers and keys"
 MARKED = "requeued 20 messages of queue 'jobs', now marked as redelivered"
 
@@ -172,7 +173,7 @@ def keys_in_any_vhost_refuse_before_a_write(test):
         test.fill(range(20), key="a")
         publish(second.channel, 0, key="b")
         before = test.vhost.topology()
-        arguments = in_vhosts(rerouted(), *both), "sync", "--whole-file", "--yes"
+        arguments = in_vhosts(rerouted(), *both), "sync", "--whole-file", "--yes", NO_ROUTE
         result = run(test, *arguments, status=4)
         assert MARKED in result.stderr and "requeued 1 message " in result.stderr, result
         assert test.vhost.topology() == before
@@ -182,14 +183,14 @@ def keys_in_any_vhost_refuse_before_a_write(test):
 
 def only_the_run_judges_the_keys(test, key, status):
     before = deploy(test, routed("#", message_ttl=600000), key)
-    run(test, rerouted(), "sync", "--preview", status=3)
-    review(test, rerouted(), "--owner", "shop")
+    run(test, rerouted(), "sync", "--preview", NO_ROUTE, status=3)
+    review(test, rerouted(), "--owner", "shop", NO_ROUTE)
     result = run(test, rerouted(), "sync", "--steps", "steps.json", "-ojson", status=status)
     risks = [risk["text"] for risk in json.loads(result.stdout)["risks"]]
     assert len(risks) == len(set(risks)), risks
     if status:
         assert MARKED in result.stderr and test.vhost.topology() == before, result
-        run(test, rerouted(), "sync", "-n", READ, status=4)
+        run(test, rerouted(), "sync", "-n", READ, NO_ROUTE, status=4)
     assert marked(test.vhost) == (20 if status else 0)
 
 
@@ -199,10 +200,10 @@ def expect_covers_what_the_reading_finds(test):
     test.vhost.channel.queue_declare("other", durable=True)
     test.fill(range(10), "", "other")
     document["queues"] += (queue("other"),)
-    assert "may raise that number" in run(test, document, "sync", "-n", status=4).stderr
-    run(test, document, "sync", "-n", "--expect", "26", status=3)
+    assert "may raise that number" in run(test, document, "sync", "-n", NO_ROUTE, status=4).stderr
+    run(test, document, "sync", "-n", NO_ROUTE, "--expect", "26", status=3)
     for count, status in ("6", 4), ("27", 4), ("26", 0):
-        run(test, document, "sync", "--yes", "--expect", count, status=status)
+        run(test, document, "sync", "--yes", NO_ROUTE, "--expect", count, status=status)
 
 
 def a_queue_that_stays_is_read_only_on_request(test, *command):
@@ -211,10 +212,10 @@ def a_queue_that_stays_is_read_only_on_request(test, *command):
                 "policies": [policy("route", "^jobs$", dead_letter_exchange=exchange)]}
 
     deploy(test, document("amq.topic"), "a")
-    run(test, document("amq.direct"), *command, status=4)
+    run(test, document("amq.direct"), *command, NO_ROUTE, status=4)
     assert marked(test.vhost) == 0
     test.fill(range(20), key="a")
-    assert MARKED in run(test, document("amq.direct"), *command, READ).stderr
+    assert MARKED in run(test, document("amq.direct"), *command, NO_ROUTE, READ).stderr
 
 
 def an_interrupted_run_counts_the_marks(test):

@@ -69,18 +69,19 @@ def gives_a_returning_queue_its_policy(test, kind, *options):
     else:
         both, jobs = (definitions(*map(queue, names), policies=[TIDY])
                       for names in (("jobs", "audit"), ("jobs",)))
-    status = 3 if kind == "entries" else 0
-    deploy(test, both, *options, status=status)
+    status, accepted = (3, ("--ignore", "LQ040:audit")) if kind == "entries" else (0, ())
+    deploy(test, both, *options, *accepted, status=status)
     test.fill([1], key="audit")
     deploy(test, jobs, *options)
     assert len(protection(test)) == 1
-    result = deploy(test, both, *options, status=status)
+    result = deploy(test, both, *options, *accepted, status=status)
     assert "expire" in result.stderr, result
     assert not protection(test) and take(test, "audit") == [1]
 
 
 def retired_under(test, *policies):
-    deploy(test, definitions(*map(queue, ("jobs", "audit", "dead")), policies=policies))
+    deploy(test, definitions(*map(queue, ("jobs", "audit", "dead")), policies=policies),
+           "--ignore", "LQ040:dead")
     test.fill([1], key="audit")
     deploy(test, definitions(queue("jobs"), queue("dead"), policies=policies))
 
@@ -107,7 +108,7 @@ def takes_the_route_of_another_key_for_none(test):
     rest = definitions(queue("jobs"), bindings=[binding("amq.direct", "jobs", "jobs")])
     deploy(test, definitions(
         queue("jobs"), queue("audit", message_ttl=600000, dead_letter_exchange="amq.direct"),
-        bindings=[*rest["bindings"], binding("shop", "audit", "audit")]))
+        bindings=[*rest["bindings"], binding("shop", "audit", "audit")]), "--ignore", "LQ047:audit")
     test.fill([1], key="audit")
     assert "are lost when" in words(lilyq(test, rest, "sync", "-n", status=3).stdout)
 
