@@ -54,7 +54,7 @@ exchange_name = shop
 routing_key = reports
 auto_delete = true
 END
-apply --management-url "$management" planned.ini
+apply --management-url "$management" --ignore 'LQ044:orders; new' planned.ini
 definitions before.json
 import
 exits 0 'what was applied is adopted'

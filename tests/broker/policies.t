@@ -190,7 +190,7 @@ harden --dlq-retention 7d --priority 6 "$input"
 exits 0 'but none of a lower priority'
 
 # Two topologies in a virtual host.
-sed 's/^\[queue:/&other./; /^\[queue:K/,$d' "$input" >other.ini
+sed -E 's/^(\[queue:|exchange_name = |dead_letter_exchange = )/&other./' "$input" >other.ini
 before
 harden --priority 6 other.ini
 exits 4 'the policies of another topology are not taken over'

@@ -21,7 +21,7 @@ record() {
 consumer() {
     printf '%s\n' '[rabbitmq.consumer]' "$@" '[[rabbitmq.topology.queues]]' \
         {name,exchange_name,routing_key}' = "q"' \
-        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7' >lily.toml
+        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7000' >lily.toml
 }
 
 fields=("hostname = '127.0.0.1'" "port = $BROKER_PORT" "vhost = '$vhost'" "username = '$user'")

@@ -75,7 +75,7 @@ def binds_the_whole_route_of_a_temporary_queue_first(test):
         return definitions(queue("jobs", dead_letter_exchange=exchange),
                            policies=[policy("jobs", "^jobs$", max_length=limit)])
 
-    run(test, document("shop", 90), "apply")
+    run(test, document("shop", 90), "apply", "--ignore", "LQ048:jobs")
     new = document("dlx", 99)
     new["queues"] += (queue("dead"),)
     new["exchanges"] += [
@@ -225,7 +225,7 @@ def restores_the_other_queues_when_a_consumer_returns(test, change):
                            policies=[policy("all", "^[a-z]+$", **keys)])
 
     old, new = POLICY_CHANGES[change]
-    run(test, document("classic", queue_mode="lazy", **old), "apply")
+    run(test, document("classic", queue_mode="lazy", **old), "apply", "--ignore", "LQ047")
     for name in names:
         test.fill(range(5), key=name)
     channel = test.vhost.connect()

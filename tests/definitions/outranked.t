@@ -350,7 +350,7 @@ rejects='.queues[0].arguments = {"x-dead-letter-exchange": "in", "x-dead-letter-
 back='"dead-letter-exchange": "in", "dead-letter-routing-key": "a"'
 bindings='.bindings += [("a", "b") | {source: "in", destination: ., routing_key: .}]'
 other='.queues += [{name: "c"}] | .bindings = [{source: "rest", destination: "c"}]'
-deploy "$rejects | $other"
+deploy "$rejects | $other" --ignore LQ047:a
 write "$rejects | $other | $bindings | $(policy delay '^b' 0 "$back, \"message-ttl\": 500")"
 jq '.queues[2].arguments["x-max-priority"] = 2' d.json >more.json
 like "$(steps migrate more.json)" "^bind queue 'a'.*; set policy 'delay'.*; bind queue 'b'" \
