@@ -6,6 +6,7 @@
 #include "core/base/text.h"
 #include "core/policy/risk.h"
 #include "messages/transfer/inspect.h"
+#include "messages/transfer/rescue_mark.h"
 #include "messages/transfer/room.h"
 
 #include <inttypes.h>
@@ -394,12 +395,18 @@ static bool was_sent(const struct lq_resume *resume, size_t letter)
     return lq_past_letter(&resume->past, letter)->fate != LQ_FATE_WAITING;
 }
 
-/* Whether a restore makes a queue no longer than its journal shows it was. */
+/*
+ * Whether a restore makes a queue no longer than its journal shows it was, or
+ * returns what lilyq has had to save from that queue.
+ */
 static bool refills(const struct lq_dlq_job *job,
                     const struct lq_target_queue *target)
 {
     const struct lq_run *const past = &job->source.past.run;
 
+    if (lq_is_rescue_file(job->source.path, arena_of(job))) {
+        return lq_str_equal_or_null(job->source.named_dlq, target->queue);
+    }
     return target->info.stats.ready + target->messages <= past->length &&
            lq_str_equal(past->dead_letter_queue, target->queue) &&
            lq_str_equal(past->vhost, job->run.vhost);

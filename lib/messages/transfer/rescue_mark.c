@@ -16,6 +16,11 @@ const char *lq_rescue_mark_name(const char *path, struct lq_arena *arena)
     return lq_name_join(arena, LQ_ROAD_PREFIX, slash ? slash + 1 : path);
 }
 
+bool lq_is_rescue_file(const char *path, struct lq_arena *arena)
+{
+    return path && lq_has_prefix(lq_rescue_mark_name(path, arena), MARK_PREFIX);
+}
+
 const char *lq_rescue_marked_queue(const struct lq_live_exchange *exchange)
 {
     const struct lq_live_argument *const queue =

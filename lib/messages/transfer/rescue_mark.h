@@ -12,6 +12,9 @@
 /* The name of the mark. It does not depend on the file's directory. */
 const char *lq_rescue_mark_name(const char *path, struct lq_arena *arena);
 
+/* Whether a path, which may be NULL, has the name of a rescue file. */
+bool lq_is_rescue_file(const char *path, struct lq_arena *arena);
+
 /* The queue that lacks messages, if an exchange is a mark; or NULL. */
 const char *lq_rescue_marked_queue(const struct lq_live_exchange *exchange);
 
