@@ -48,11 +48,11 @@ new_vhost
 queue orders.created 'retry_attempts = 3' 'queue_type = quorum' \
     'max_message_size_bytes = 1000' >lilyq.ini
 limits=''
-! at_least 4.0 || limits='LQ016 '
-finds "${limits}LQ002${limits:+ LQ015}" 'what is not declared yet'
+! at_least 4.0 || limits=yes
+finds "LQ002${limits:+ LQ016 LQ015}" 'what is not declared yet'
 apply -q --no-policies lilyq.ini
 exits 0 'the topology is declared'
-finds "${limits}LQ002${limits:+ LQ015}" 'what has no policy'
+finds "LQ002${limits:+ LQ016 LQ015}" 'what has no policy'
 
 "$lilyq" policies --vhost "$vhost" --broker-version "$version" lilyq.ini \
     2>/dev/null | jq -c '.policies[]' >policies.jsonl

@@ -110,7 +110,7 @@ is "$(lint --no-policies)" "${limit}LQ033 LQ039" 'lint --no-policies looks at th
 for name in lilyq-at-least-once lilyq-dlq lilyq-dlq-classic; do
     api DELETE "policies/$vhost/$name"
 done
-bare=$(at_least 4.0 && echo 'LQ016 LQ002 LQ015' || echo LQ002)
+bare=$(at_least 4.0 && echo 'LQ002 LQ016 LQ015' || echo LQ002)
 is "$(lint --no-policies)" "$bare" 'not at those that are planned'
 is "$(lint)" "${limit}LQ033 LQ039" \
     'by default at those that there would be'
