@@ -5,10 +5,9 @@ tests/README.md numbers the rules. Each check yields (rule, text) for what break
 
 import json
 import re
-import shlex
 
 from harness import broker
-from harness.program import DONE, DRIFT, REFUSED
+from harness.program import DONE, DRIFT, REFUSED, advised_ignores
 
 import table
 from advice import commands, misprints, vectors
@@ -115,10 +114,10 @@ class Deployment:
         synced = yield from self.follow_advice(applied)
         yield from self.check_sync(synced)
         yield from self.check_hazards(gate, applied, edit and edit.hazard)
-        if advice := re.search("accept the harm with (--ignore .*)", synced.stderr):
+        if accepted := advised_ignores(synced.stderr):
             if not introduced(synced) <= errors(gate):
                 yield "1, hazard", f"{gate}\n{synced}"
-            yield from self.check_sync(self.run("sync", "--yes", *shlex.split(advice[1])))
+            yield from self.check_sync(self.run("sync", "--yes", *accepted))
         has_changed = state(self.test.vhost) != before
         yield from self.check_against(has_changed)
         if edit and edit.is_declared and not has_changed and first_diff.status == DONE:

@@ -12,6 +12,7 @@ import pika
 
 from harness import records, tap, topologies
 from harness.broker import HOST, PATIENCE, Vhost, api, setting
+from harness.program import advised_ignores
 
 TYPES = ["direct", "fanout", "topic", "headers", "x-consistent-hash"]
 CHANGES_ON_BROKER = 12  # of a seed; all of them are compared with files
@@ -55,6 +56,14 @@ def export(vhost):
             for part in ("exchanges", "queues", "bindings", "policies")}
 
 
+def deploy(document, *words):
+    """Return the status of an apply that accepts the errors of lint in a drawn document."""
+    done = run("apply", *words, "-", document=document)
+    if accepted := advised_ignores(done.stderr):
+        done = run("apply", *words, *accepted, "-", document=document)
+    return done.returncode
+
+
 def missed(changes, *words):
     """Return the changes that diff does not report exactly."""
     results = ((diff(changed, *words), expected) for changed, expected in changes)
@@ -69,7 +78,7 @@ def count_arguments(document):
 def checks(rng, document, ours, theirs):
     """Yield (name, result, expected result)."""
     api("POST", f"definitions/{theirs.name}", document)
-    yield "apply succeeds", lilyq(document, "apply", *target(ours))[0], 0
+    yield "apply succeeds", deploy(document, *target(ours)), 0
     imported = export(theirs)
     yield "apply gives the export of the import", export(ours), imported
     for name, vhost in ("apply", ours), ("the import", theirs):
@@ -145,7 +154,7 @@ def whole_checks(rng, types):
     imported = export_whole(document)
     yield "diff is in sync after the import", diff_whole(document), (0, [])
     empty_broker(document)
-    yield "apply succeeds", lilyq(document, "apply", *target())[0], 0
+    yield "apply succeeds", deploy(document, *target()), 0
     yield "apply gives the export of the import", export_whole(document), imported
     yield "the users log in", log_in(document), 3
 
@@ -164,7 +173,7 @@ def whole_checks(rng, types):
     yield "an export has no secret", [word for word in ("s3cret", "password") if word in text], []
     yield "and is in sync", diff_whole(json.loads(text)), (0, [])
     empty_broker(document)
-    yield "apply takes it", lilyq(json.loads(text), "apply", *target())[0], 0
+    yield "apply takes it", deploy(json.loads(text), *target()), 0
     yield "and then it has the same bytes", run("export", *target()).stdout, text
     empty_broker(document)
 

@@ -15,6 +15,7 @@ import pika
 
 from harness import tap
 from harness.broker import ApiError, api
+from harness.program import advised_ignores
 
 RELEASE, VHOST, EMPTY = sys.argv[1:]
 LOGIN = f"{os.environ['BROKER_USER']}:{os.environ['BROKER_PASSWORD']}"
@@ -212,7 +213,10 @@ def lilyq(kind, items, *arguments):
 
 def apply(kind, items, *options):
     broker = "--url", f"{AMQP}/{EMPTY}", "--management-url", f"http://{API}"
-    return lilyq(kind, items, "apply", *broker, *options)
+    done = lilyq(kind, items, "apply", *broker, *options)
+    if accepted := advised_ignores(done.stderr):  # only what the broker refuses counts here
+        done = lilyq(kind, items, "apply", *broker, *options, *accepted)
+    return done
 
 
 def named(items, text):

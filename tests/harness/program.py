@@ -3,12 +3,19 @@
 import json
 import os
 import re
+import shlex
 import subprocess
 from dataclasses import dataclass
 
 from harness import broker
 
 DONE, FAILED, DRIFT, REFUSED, PARTLY = 0, 1, 3, 4, 5
+
+
+def advised_ignores(stderr):
+    """Return the options with which a run that lint's errors have stopped would accept them."""
+    advice = re.search("accept the harm with (--ignore .*)", stderr)
+    return shlex.split(advice[1]) if advice else []
 
 
 @dataclass

@@ -73,8 +73,8 @@ def await_published(test, exchange, count):
 
 
 def lists_every_difference_of_a_queue(test):
-    deploy(test, definitions(queue("jobs", max_length=111, message_ttl=7200000,
-                                   dead_letter_exchange="amq.fanout")))
+    run(test, definitions(queue("jobs", max_length=111, message_ttl=7200000,
+                                dead_letter_exchange="amq.fanout")), "apply", "--ignore", "LQ047")
     text, markdown, saved = dry_runs(
         test, definitions(queue("jobs", queue_type="quorum", max_length=222, message_ttl=3600000)))
     [block] = views.blocks(text)
