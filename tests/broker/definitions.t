@@ -16,8 +16,13 @@ valid() {
 # imports_equal NAME CONFIG IMPORT: IMPORT, given a file, imports it into $vhost.
 imports_equal() {
     local -r name=$1 config=$2 import=$3
+    local accepted=()
+    case $config in # the errors of lint that these files have on purpose
+    */quorum/*) accepted=(--ignore LQ044) ;;
+    */shared/*) accepted=(--ignore 'LQ007,LQ012,LQ013') ;;
+    esac
     new_vhost
-    apply --management-url "http://127.0.0.1:$BROKER_API_PORT" "$config"
+    apply --management-url "http://127.0.0.1:$BROKER_API_PORT" "${accepted[@]}" "$config"
     exits 0 "$name: applies"
     definitions applied.json
     new_vhost
