@@ -37,7 +37,7 @@ policies_of() {
 }
 
 new_vhost
-apply --management-url "$management" "${policies[@]}" lilyq.ini
+apply --management-url "$management" "${policies[@]}" --ignore LQ044 lilyq.ini
 exits 0 'lilyq declares it'
 definitions applied.json
 policies_of "$vhost" >applied-policies.json

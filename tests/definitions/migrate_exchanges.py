@@ -55,10 +55,10 @@ def state_of(test):
     return exchanges_of(test), bindings_of(test)
 
 
-def deploy(test, document):
+def deploy(test, document, *options):
     """Apply a file, and bind a neighbour's queue and auto-delete exchanges at both ends."""
     channel = test.vhost.channel
-    run(test, document, "apply")
+    run(test, document, "apply", *options)
     channel.queue_declare("theirs", durable=True)
     channel.queue_bind("theirs", "shop", "their.*", {"x-match": "any", "level": 3})
     channel.exchange_declare("front", "headers", durable=True, auto_delete=True)
@@ -298,7 +298,7 @@ def waits_for_dead_letters(test, route):
             "queue": {"queues": [queue("next", dead_letter_exchange="shop"), queue(
                 "wait", dead_letter_exchange="", dead_letter_routing_key="next")]}}[route]
     new = plus(shop("topic"), **more)
-    run(test, plus(shop(), **more), "apply")
+    run(test, plus(shop(), **more), "apply", "--ignore", "LQ047")
     test.fill([0], "", "wait")
     test.fill([1])
     refused(test, new, STOPPED, text="queue 'wait', which has 1 message")
@@ -314,14 +314,14 @@ def waits_for_dead_letters(test, route):
 def ignores_dead_letters_that_go_elsewhere(test):
     more = {"queues": [queue("wait", dead_letter_exchange="a", dead_letter_routing_key="away")],
             "exchanges": [exchange("a")], "bindings": [binding("a", "shop", "jobs", "exchange")]}
-    run(test, plus(shop(), **more), "apply")
+    run(test, plus(shop(), **more), "apply", "--ignore", "LQ047")
     test.fill([0], "", "wait")
     run(test, plus(shop("topic"), **more), "migrate", STOPPED)
 
 
 def stops_for_a_dead_letter_source_that_fills_meanwhile(test):
     more = {"queues": [queue("wait", dead_letter_exchange="shop")]}
-    before = deploy(test, plus(shop(), **more))
+    before = deploy(test, plus(shop(), **more), "--ignore", "LQ047:wait")
     result = migrate_with(test, plus(shop("topic"), **more), MOMENTS["first copy"],
                           lambda: test.fill([0], "", "wait"), STOPPED, status=5)
     assert "dead letters of queue 'wait'" in result.stderr and state_of(test) == before, result

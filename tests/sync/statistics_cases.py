@@ -93,7 +93,7 @@ def sizes_retries_that_return_while_it_waits_for_statistics(test, limit, status)
         policy("cap", "^jobs$", **dict([limit]))]}
     result = attempt_while_emptied(
         test, [gates.declaration("delay")], partial(reject_all, test, "delay", WAITING),
-        {"delay": 0, "jobs": WAITING}, after, "apply", "-n", "--policies")
+        {"delay": 0, "jobs": WAITING}, after, "apply", "-n", "--policies", "--ignore", "LQ022")
     assert result.status == status, result
     assert status == 3 or f"'jobs', which has {WAITING} messages" in result.stderr, result
 
@@ -138,7 +138,7 @@ def waits_for_bytes_that_are_older_than_the_messages(test, limit, status):
           relay.Relay(broker.setting("API_PORT"), LateBytes, is_late) as api):
         test.lilyq.ports = {"PORT": amqp.port, "API_PORT": api.port}
         result = attempt(test, {**before, "policies": [*before["policies"], cap]},
-                         "apply", "-n", "--policies")
+                         "apply", "-n", "--policies", "--ignore", "LQ022")
     assert counted_at and result.status == status, result
 
 
