@@ -157,7 +157,7 @@ static enum exit_code run_command(struct invocation *invocation)
 static const struct option_group groups[] = {
     {"Reviewing and agreeing",
      {"dry-run", "preview", "fail-on", "output", "read-messages", "steps",
-      "yes", "expect"}},
+      "yes", "ignore", "expect"}},
     {"What to deploy",
      {"only", "from-vhost", "create-vhost", "whole-file", "update-passwords",
       "force-default-type"}},
