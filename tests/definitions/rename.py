@@ -229,13 +229,14 @@ def considers_each_winner_of_a_tie(test, route_name, rival_name, rival_pattern):
                    dead_letter_routing_key="dead")
     tied = sorted([route, policy(rival_name, rival_pattern, queue_version=2)],
                   key=lambda item: item["name"])
-    run(test, definitions(queue("jobs"), queue("dead"), policies=tied), "apply")
+    accepted = ("--ignore", "LQ059")  # the rival may win
+    run(test, definitions(queue("jobs"), queue("dead"), policies=tied), "apply", *accepted)
     test.fill(range(3))
     if rival_pattern == "^work$":
         said = refused(test, renamed(queue("dead"), policies=tied))
         assert "the new name with the highest priority" in said, said
         route["priority"] += 1
-    run(test, renamed(queue("dead"), policies=tied), "migrate", "--policies", *RENAME)
+    run(test, renamed(queue("dead"), policies=tied), "migrate", "--policies", *RENAME, *accepted)
     assert test.take("work") == [0, 1, 2]
 
 
