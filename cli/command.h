@@ -67,7 +67,7 @@ enum operand_kind {
 #define COMMAND_COMMON 6
 
 /* The most options under one heading of a command's own. */
-#define GROUP_OPTIONS 8
+#define GROUP_OPTIONS 9
 
 /* A heading of --help, for a command whose own options are many. */
 struct option_group {
