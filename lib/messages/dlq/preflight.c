@@ -414,7 +414,8 @@ static bool refills(const struct lq_dlq_job *job,
 
 /*
  * A policy that the run cannot see may limit a target, and overrides the
- * overflow of a quorum queue. The run's own messages are in its files.
+ * overflow of a quorum queue. A run that has begun must be finished: its own
+ * messages, some of them twice, cannot be told from others by their number.
  */
 static void check_unseen_limit(struct lq_dlq_job *job,
                                const struct lq_target_queue *target)
@@ -423,8 +424,8 @@ static void check_unseen_limit(struct lq_dlq_job *job,
 
     if (info->has_policy == LQ_LIVE_UNKNOWN && target->messages > 0 &&
         (info->limits.drops_head || info->limits.quorum) &&
-        !refills(job, target) &&
-        info->stats.ready > lq_resume_count(&job->resume, was_sent)) {
+        !refills(job, target) && info->stats.ready > 0 &&
+        lq_resume_count(&job->resume, was_sent) == 0) {
         REFUSE(job, NULL,
                "queue '%s' holds %s, which the run pushes out if a policy "
                "limits its length; %s, or try again when the queue is empty",
