@@ -46,7 +46,7 @@ enum lq_status lq_live_ask(struct lq_management *management, const char *vhost,
                            const struct lq_live_wants *wants,
                            struct lq_diags *diags, struct lq_live *out)
 {
-    assert_false(wants->policies || wants->figures);
+    assert_true(wants->policies && !wants->figures);
     ++script.surveys;
     (void)management;
     lq_live_init(out, vhost, diags->arena);
