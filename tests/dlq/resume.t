@@ -66,11 +66,27 @@ resumes_a_replay() {
     rm -f lilyq-* ./*.jsonl
 }
 
+# Replays that died have left more messages in the queue than their journal lists.
+resumes_into_a_backlog() {
+    local -r replay=(replay --spend-delivery --allow-no-consumer --no-copy orders)
+    fill 2
+    dlq export -m orders --output-file export.jsonl
+    dlq "${replay[@]}" --expect 2 --journal whole.jsonl
+    dlq restore --expect 2 export.jsonl
+    sed '/"intended"/q' whole.jsonl >cut.jsonl
+    dlq replay -m --allow-no-consumer --no-copy --expect 2 orders
+    dlq restore --expect 2 export.jsonl
+    dlq "${replay[@]}" --resume cut.jsonl
+    exits 0 "$type: a replay is resumed without the API, although the queue has a backlog"
+    is "$(numbers orders.dlq.v2)" '' 'and no message is left'
+}
+
 begin classic
 resumes_a_discard
 resumes_a_replay
 begin quorum
 resumes_a_discard
+resumes_into_a_backlog
 
 no_password_shown
 done_testing
