@@ -51,8 +51,10 @@ changes_delays() {
     has "$err" 'nothing to prune' 'and it says so'
 }
 
+# The API caches each kind of answer, so only lilyq's own request tells what it will see.
 has_statistics() {
-    api GET "queues/$vhost" | jq -e 'all(has("messages"))' >/dev/null
+    prune --dry-run
+    [[ $err != *'no statistics'* ]]
 }
 
 # New delays for the entry of the README.
