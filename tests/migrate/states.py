@@ -265,7 +265,7 @@ def refuses_a_user_who_cannot_publish(test):
 
 def keeps_poison_messages_in_an_overfull_queue(test, *command):
     test.set_policy("^jobs(.dlq.v2)?$", {"delivery-limit": 1})
-    test.run(quorum_without_policies(dlq_limit=10), "apply")
+    test.run(quorum_without_policies(dlq_limit=10), "apply", "--ignore", "LQ040:jobs")
     test.fill(range(400))
     channel = test.vhost.connect()
     deliveries = channel.consume("jobs")
@@ -281,7 +281,7 @@ def keeps_poison_messages_in_an_overfull_queue(test, *command):
 def reverts_into_a_full_queue_at_its_delivery_limit(test):
     plan, dead = quorum_without_policies(dlq_limit=10), "jobs.dlq.v2"
     test.set_policy("^jobs(.dlq.v2)?$", {"delivery-limit": 1})
-    test.run(plan, "apply")
+    test.run(plan, "apply", "--ignore", "LQ040:jobs")
     test.fill(range(100))
     channel = test.vhost.connect()
     deliveries = channel.consume("jobs")

@@ -6,11 +6,18 @@ from harness import broker
 from harness.fixture import run_cases
 from harness.migrations import binding, bindings_of, definitions, policy, queue
 
+import owner_cases
 from loss_cases import DELAY, reject_all, with_exchanges
-from owner_cases import deploy, lilyq, listed
+from owner_cases import lilyq, listed
 
 BOTH = {"bill": "paid", "mail": "sent"}
 BILL = {"bill": "paid"}
+# Subscribers that share a delay queue get each other's retries, or lose some.
+ACCEPTED = ("--ignore", "LQ003,LQ047,LQ048,LQ059")
+
+
+def deploy(test, document, *arguments, **options):
+    return owner_cases.deploy(test, document, *arguments, *ACCEPTED, **options)
 
 
 def retrying(keys, failing=BOTH, kind="fanout", name="retry.wait", **more):
@@ -42,7 +49,7 @@ def assert_unmarked(test, name):
 
 
 def review(test, document, *arguments):
-    result = lilyq(test, document, "sync", "-n", *arguments, status=3)
+    result = lilyq(test, document, "sync", "-n", *arguments, *ACCEPTED, status=3)
     return " ".join((result.stdout + result.stderr).replace("`", "'").split())
 
 
