@@ -246,8 +246,10 @@ def retires_an_unlisted_queue(test, kind, owner):
 
 
 def shards_the_only_queue(test, kind):
-    deploy(test, file(kind, "mail:#"))
-    shards = "eu:eu.#", "us:us.#"
+    # an entry's exchange is direct, so it has no wildcards
+    whole, *shards = ("mail:all", "eu:eu", "us:us") if kind == "entries" else (
+        "mail:#", "eu:eu.#", "us:us.#")
+    deploy(test, file(kind, whole))
     assert SPELLING[kind].format("retire") in deploy(test, file(kind, *shards), status=4).stderr
     deploy(test, file(kind, *shards, retire=["other"]), status=4)
     deploy(test, file(kind, *shards, retire=["mail"]))
@@ -403,7 +405,7 @@ def follows_chains_of_renames(test, kind):
         deploy(test, file(kind, subscriber))
         assert {name[0] for name in queues(test)} == {subscriber[0]}, queues(test)
     assert "renames it back" in lilyq(test, file(kind, "a:k"), "apply", status=4).stderr
-    lilyq(test, file(kind, "a:k"), "apply", owner=None)
+    lilyq(test, file(kind, "a:k"), "apply", "--ignore", "LQ003:a", owner=None)
     assert "rename it back to 'a'" in lilyq(test, file(kind, "a:k"), "apply").stderr
     lilyq(test, file(kind, "a:k"), "migrate")
     assert take(test, "a") == [0, 1, 2]
@@ -476,12 +478,14 @@ def renames_nothing_back(test, kind, why):
     deploy(test, file(kind, "jobs", "mailer:paid:mail"))
     test.fill([1], key="paid")
     if why == "both were in the file":
-        deploy(test, file(kind, "jobs", "mail:paid", "mailer:paid"))
+        deploy(test, file(kind, "jobs", "mail:paid", "mailer:paid"), "--ignore", "LQ003")
     if why == "it was retired":
         deploy(test, file(kind, "jobs"))
     removals = {why: ["mailer"]} if why in ("retire", "forget") else {}
     key = "other" if why == "a new queue" else "paid"
     arguments = ("--retire", "mailer") if why == "--retire" else ()
+    if why == "forget":  # that queue stays bound, and gets the retries of mail
+        arguments = ("--ignore", "LQ003:mail")
     deploy(test, file(kind, "jobs", f"mail:{key}", **removals), *arguments)
     assert (test.vhost.ready("mail"), take(test, "mailer")) == (0, [1])
 
