@@ -102,6 +102,19 @@ static struct info_value no_consumer_count(const struct lilyq *run)
     return number(run->dlq.job.targets, run->dlq.job.no_consumer);
 }
 
+/* Of the last replay. */
+static struct info_value not_returned_count(const struct lilyq *run)
+{
+    const struct lq_targets *const targets = run->dlq.job.targets;
+
+    return number(targets, targets ? targets->left.count : 0);
+}
+
+static size_t adopted_count(const struct lilyq *run)
+{
+    return run->steps.claims.counts[LQ_CLAIM_ADOPT];
+}
+
 static const struct lq_stock_list no_list;
 
 static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
@@ -109,7 +122,6 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     const struct lq_topology *const plan = lq_session_plan(run);
     const struct lq_dlq_results *const dlq = &run->dlq;
     const struct lq_stock_list *const list = dlq->list ? dlq->list : &no_list;
-    const struct lq_targets *const targets = dlq->job.targets;
 
     switch (info) {
     case LILYQ_INFO_WARNING_COUNT:
@@ -169,8 +181,7 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_KEPT_COUNT:
         return number(run->steps.command, run->steps.kept_count);
     case LILYQ_INFO_ADOPTED_COUNT:
-        return number(run->steps.command,
-                      run->steps.claims.counts[LQ_CLAIM_ADOPT]);
+        return number(run->steps.command, adopted_count(run));
     case LILYQ_INFO_STAYING_COUNT:
         return number(run->steps.command, run->steps.staying_count);
     case LILYQ_INFO_POSTPONED_COUNT:
@@ -196,9 +207,9 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_UNDATED_SCAN_COUNT:
         return number(dlq->list, list->undated);
     case LILYQ_INFO_DESTINATIONS:
-        return text(targets ? targets->summary : NULL);
+        return text(dlq->job.targets ? dlq->job.targets->summary : NULL);
     case LILYQ_INFO_NOT_RETURNED_COUNT:
-        return number(targets, targets ? targets->left.count : 0);
+        return not_returned_count(run);
     case LILYQ_INFO_NO_CONSUMER_COUNT:
         return no_consumer_count(run);
     case LILYQ_INFO_COPY:
