@@ -100,6 +100,8 @@ def lint_finding_ends(service, code, ownership, choice):
     chosen = [each for each in alternatives if choice in each]
     assert chosen, alternatives
     follow(service, chosen[0])
+    if code == "LQ007":  # its key is then that of the other entry's dead letters
+        follow(service, lint_advice(service, "LQ004")[0])
     check_finding_ended(service, code)
 
 
