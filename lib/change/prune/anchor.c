@@ -2,6 +2,7 @@
 #include "change/prune/search.h"
 
 #include "change/prune/retire.h"
+#include "compare/findings/unfinished.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/model/names.h"
@@ -49,7 +50,9 @@ void lq_search_keep_last_binding(struct unwanted_search *search,
     for (const struct unwanted_object *at = last; at && !advice;
          at = at->next) {
         if (at->finding->is_listed ||
-            lq_is_retired(search->about, at->finding->name)) {
+            lq_is_retired(search->about, at->finding->name) ||
+            !lq_managed_exchange(lq_whole(search->about->plan),
+                                 exchange->name)) {
             return;
         }
     }

@@ -33,6 +33,20 @@ static bool is_retired_bucket(const struct lq_prune_case *about,
              !lq_live_bindings_to(about->live, finding->name)));
 }
 
+/*
+ * Whether a finding is about an auto-delete exchange, or a binding from one.
+ * The planner for entries does not know anchors.
+ */
+static bool is_auto_delete(const struct lq_live *live,
+                           const struct lq_finding *finding)
+{
+    const struct lq_live_exchange *const exchange = lq_live_exchange(
+        live, finding->binding ? finding->binding->source : finding->name);
+
+    return (finding->binding || finding->resource == LQ_EXCHANGE) && exchange &&
+           exchange->auto_delete == LQ_LIVE_YES;
+}
+
 /* Adds the bindings to a queue, whoever has made them, but an owner. */
 static void add_bindings_to(const struct lq_prune_case *about,
                             const struct lq_finding *queue, struct lq_diff *out)
@@ -184,7 +198,7 @@ enum lq_status lq_unwanted_find(const struct lq_prune_case *about,
             continue;
         }
         if (!(at->evidence & LQ_IS_STRAY) && !lq_is_unwanted(at) &&
-            !is_retired_bucket(about, at)) {
+            !is_retired_bucket(about, at) && !is_auto_delete(about->live, at)) {
             lq_diff_add(entries, at, arena);
         } else if (!about->only ||
                    lq_only_deletes(about->only, about->plan, &about->renames,

@@ -182,7 +182,8 @@ const char *lq_search_anchor_obstacle(const struct unwanted_search *search,
 
 /*
  * anchor.c: keeps the last binding of an auto-delete exchange, unless an anchor
- * replaces it. That is done for a binding of the owner or of a retired queue.
+ * replaces it. That is done for a binding of the owner or of a retired queue,
+ * and in an exchange that the files do not declare.
  */
 void lq_search_keep_last_binding(struct unwanted_search *search,
                                  const struct lq_live_exchange *exchange);
