@@ -53,7 +53,9 @@ const char *lq_finding_subject(const struct lq_finding *finding,
         return lq_format(arena, "%s '%s'", lq_resource_word(finding->resource),
                          name);
     }
-    arguments = finding->field ? "" : lq_binding_arguments_text(binding, arena);
+    arguments = finding->field && finding->code != LQ_BINDING_UNPLANNED
+                    ? ""
+                    : lq_binding_arguments_text(binding, arena);
     return lq_format(arena,
                      "binding from exchange '%s' to %s '%s' with key '%s'%s%s",
                      lq_shown(arena, binding->source),

@@ -153,10 +153,11 @@ const char *lq_advice_on_type(const struct lq_finding *finding,
             "a direct exchange matches only exact keys, so each binding of "
             "this %s exchange would match only its own key: use an exchange "
             "of your own, and bind the queue to this exchange in "
-            "[bindings:NAME] or a definitions file; "
+            "%sa definitions file; "
             "if those keys are right, stop the publishers before sync "
             "replaces it",
-            lq_shown(arena, former));
+            lq_shown(arena, former),
+            lq_str_equal(former, "headers") ? "" : "[bindings:NAME] or ");
     }
     if (seen && lq_str_equal(seen->type, former) &&
         lq_live_has(live, LQ_LIVE_HAS_BINDINGS)) {

@@ -3,6 +3,7 @@
 #include "core/base/shell.h"
 #include "core/base/text.h"
 #include "core/state/owners.h"
+#include "plan/entries/ini_routes.h"
 
 /* Turns a finding into a note, with a printable reason. */
 static void make_note(struct lq_finding *finding, enum lq_finding_code code,
@@ -68,10 +69,20 @@ static void say_of_connection(const struct lq_unplanned *object)
 
 static void say_feeds(const struct lq_unplanned *object)
 {
+    const struct lq_binding *const at = object->finding->binding;
+    const struct lq_live_binding binding = {.source = at->source,
+                                            .routing_key = at->routing_key,
+                                            .arguments.count =
+                                                at->argument_count};
+
     make_note(object->finding, LQ_BINDING_UNPLANNED,
               "routes other messages into the main queue",
-              "this is not counted as drift: add the binding to lilyq.ini as "
-              "[bindings:NAME], or delete it by hand");
+              lq_section_obstacle(&binding, object->arena)
+                  ? "this is not counted as drift: add the binding, with any "
+                    "arguments, to a definitions file, and name that file "
+                    "beside the entries; or delete the binding by hand"
+                  : "this is not counted as drift: add the binding to "
+                    "lilyq.ini as [bindings:NAME], or delete it by hand");
 }
 
 static void say_returned(const struct lq_unplanned *object)

@@ -1,10 +1,10 @@
 #include "compare/import/foreign.h"
 
 #include "compare/import/entry.h"
-#include "compare/import/sections.h"
 #include "compare/import/station.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
+#include "plan/entries/ini_routes.h"
 #include "plan/entries/value.h"
 #include "plan/v2/backoff.h"
 
@@ -271,7 +271,7 @@ static void suggest_source(struct lq_import *import,
                            const struct lq_live_binding *binding)
 {
     const char *const why =
-        binding ? lq_import_why_unbound(binding, import->arena) : NULL;
+        binding ? lq_section_obstacle(binding, import->arena) : NULL;
 
     if (why) {
         entry->obstacle = lq_shown(

@@ -8,31 +8,14 @@
 #include "core/model/names.h"
 #include "core/model/schema.h"
 #include "core/state/owners.h"
+#include "plan/entries/ini_routes.h"
 #include "plan/entries/list.h"
+#include "plan/entries/spelling.h"
 
 #include <string.h>
 
 /* Of the keys in a line. A key takes up to six times its 255 bytes in JSON. */
 #define KEYS_MAX_BYTES (LQ_LINE_MAX_BYTES - 1600)
-
-const char *lq_import_why_unbound(const struct lq_live_binding *binding,
-                                  struct lq_arena *arena)
-{
-    const char *const source = binding->source;
-
-    if (binding->arguments.count > 0) {
-        return "has arguments, which need a definitions file";
-    }
-    if (binding->keyless) {
-        return "has no routing key, not even the empty one";
-    }
-    if (lq_identity_check(source, strlen(source)) != LQ_IDENTITY_OK ||
-        !lq_import_quoted(source, arena) ||
-        !lq_utf8_valid(binding->routing_key, strlen(binding->routing_key))) {
-        return "has a name or key that INI cannot hold";
-    }
-    return NULL;
-}
 
 struct lq_map lq_import_exchanges(const struct lq_import *import)
 {
@@ -120,7 +103,7 @@ static void add_bindings(const struct lq_import_entry *entry,
     struct lq_arena *const arena = buffer->arena;
     const char *const mark = entry->obstacle ? ";" : "";
     const char *const name = entry->values[LQ_NAME].text;
-    const char *const source = lq_import_quoted(bindings[0]->source, arena);
+    const char *const source = lq_spelling_quoted(bindings[0]->source, arena);
     bool has_quotes = false;
 
     for (size_t i = 0; i < count; ++i) {
@@ -167,7 +150,7 @@ void lq_import_add_sections(const struct lq_import *import,
     for (size_t i = 0; i < entry->bindings.count; ++i) {
         const struct lq_live_binding *const at =
             lq_array_pointer(&entry->bindings, i);
-        const char *const why = lq_import_why_unbound(at, arena);
+        const char *const why = lq_section_obstacle(at, arena);
 
         if (!why) {
             lq_array_add(&written, &at, arena);

@@ -5,10 +5,6 @@
 #include "compare/import/import.h"
 #include "core/base/buffer.h"
 
-/* Why no section can have a binding, to follow its name; NULL: one can. */
-const char *lq_import_why_unbound(const struct lq_live_binding *binding,
-                                  struct lq_arena *arena);
-
 /* The set of the exchanges that the entries without an obstacle declare. */
 struct lq_map lq_import_exchanges(const struct lq_import *import);
 

@@ -45,23 +45,6 @@ struct file {
     const struct lq_import_value *common[LQ_FIELD_COUNT];
 };
 
-const char *lq_import_quoted(const char *name, struct lq_arena *arena)
-{
-    static const char *const quotes[] = {"", "\"", "'"};
-
-    for (size_t i = 0; i < LQ_COUNT_OF(quotes); ++i) {
-        const char *const rest =
-            lq_format(arena, " %s%s%s", quotes[i], name, quotes[i]);
-        const struct lq_spelled_text read =
-            lq_spelling_text((struct lq_slice){rest, strlen(rest)});
-
-        if (read.is_quoted == (i > 0) && read.text.length == strlen(name)) {
-            return *rest ? rest + 1 : name;
-        }
-    }
-    return NULL;
-}
-
 /* Adds a line; `mark` makes it a comment. */
 static void add_value(struct file *file, const char *mark,
                       enum lq_entry_field field,
@@ -70,7 +53,7 @@ static void add_value(struct file *file, const char *mark,
     struct lq_buffer *const buffer = &file->buffer;
     /* a name that no entry can have may hold line breaks */
     const char *text = *mark ? lq_shown(buffer->arena, value->text)
-                             : lq_import_quoted(value->text, buffer->arena);
+                             : lq_spelling_quoted(value->text, buffer->arena);
 
     text = text ? text : value->text;
     /* after a blank, a semicolon would begin a comment */

@@ -70,13 +70,15 @@ const char *lq_exchange_type_refusal(const struct lq_topology *plan,
     return lq_format(
         arena,
         "owner '%s' lists this exchange, and another type would change what "
-        "its bindings match: %s%s",
+        "its bindings match: %s in %s%s",
         lq_shown(arena, other),
         planned->logical
             ? "give the entry an exchange of its own, and bind its queue to "
-              "this one in [bindings:NAME]"
-            : "keep the type, or only bind to the exchange, in [bindings:NAME] "
-              "or the \"bindings\" of a definitions file",
+              "this one"
+            : "keep the type, or only bind to the exchange,",
+        lq_str_equal_or_null(old->type, "headers")
+            ? "the \"bindings\" of a definitions file"
+            : "[bindings:NAME] or the \"bindings\" of a definitions file",
         is_shared
             ? "; if both owners want the new type, sync with '--force-owner'"
             : "");

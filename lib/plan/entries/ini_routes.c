@@ -115,3 +115,22 @@ void lq_route_require(struct lq_route_section *section, struct lq_diags *diags)
         }
     }
 }
+
+const char *lq_section_obstacle(const struct lq_live_binding *binding,
+                                struct lq_arena *arena)
+{
+    const char *const source = binding->source;
+
+    if (binding->arguments.count > 0) {
+        return "has arguments, which need a definitions file";
+    }
+    if (binding->keyless) {
+        return "has no routing key, not even the empty one";
+    }
+    if (lq_identity_check(source, strlen(source)) != LQ_IDENTITY_OK ||
+        !lq_spelling_quoted(source, arena) ||
+        !lq_utf8_valid(binding->routing_key, strlen(binding->routing_key))) {
+        return "has a name or key that INI cannot hold";
+    }
+    return NULL;
+}

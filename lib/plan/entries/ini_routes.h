@@ -3,6 +3,7 @@
 #define LQ_CONFIG_INI_ROUTES_H
 
 #include "core/model/schema.h"
+#include "core/state/live.h"
 #include "plan/entries/ini_lines.h"
 
 /* A run with more exchanges and bindings in these sections is refused. */
@@ -23,5 +24,9 @@ const char *lq_route_store(struct lq_route_section *section,
 
 /* Reports the keys that a section lacks, and then marks it as broken. */
 void lq_route_require(struct lq_route_section *section, struct lq_diags *diags);
+
+/* Why no section can have a binding, to follow its name; NULL: one can. */
+const char *lq_section_obstacle(const struct lq_live_binding *binding,
+                                struct lq_arena *arena);
 
 #endif

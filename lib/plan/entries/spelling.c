@@ -206,3 +206,20 @@ const char *lq_spelling_key(const char *name, char buffer[LQ_SPELLING_SIZE])
 
     return lower(copy(trim(slice), buffer));
 }
+
+const char *lq_spelling_quoted(const char *name, struct lq_arena *arena)
+{
+    static const char *const marks[] = {"", "\"", "'"};
+
+    for (size_t i = 0; i < LQ_COUNT_OF(marks); ++i) {
+        const char *const rest =
+            lq_format(arena, " %s%s%s", marks[i], name, marks[i]);
+        const struct lq_spelled_text read =
+            lq_spelling_text((struct lq_slice){rest, strlen(rest)});
+
+        if (read.is_quoted == (i > 0) && read.text.length == strlen(name)) {
+            return *rest ? rest + 1 : name;
+        }
+    }
+    return NULL;
+}

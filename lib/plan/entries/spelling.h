@@ -35,6 +35,12 @@ struct lq_spelled_text {
  */
 struct lq_spelled_text lq_spelling_text(struct lq_slice rest);
 
+/*
+ * A name as the value of a key: in quotes, if it would be misread without them.
+ * NULL if no quotes help.
+ */
+const char *lq_spelling_quoted(const char *name, struct lq_arena *arena);
+
 /* The name of a key in lower case, in `buffer`. */
 const char *lq_spelling_key(const char *name, char buffer[LQ_SPELLING_SIZE]);
 
