@@ -47,8 +47,8 @@ const struct option_row option_only = {
     .name = "only",
     .kind = OPTION_QUEUES,
     .metavar = "QUEUE",
-    .help = "only this entry, or this queue, exchange or policy of a "
-            "definitions file, with what it needs; may be given several times"};
+    .help = "only this entry, queue, exchange or policy, with what it needs; "
+            "may be given several times"};
 const struct option_row option_only_entry = {
     .name = "only",
     .kind = OPTION_QUEUES,
@@ -828,7 +828,8 @@ static enum exit_code report_plan(struct invocation *invocation)
     struct lilyq_planned planned;
 
     lilyq_count_planned(invocation->run, &planned);
-    if (planned.logical_queues == 0 && !definitions_file(invocation)) {
+    if (planned.logical_queues == 0 && !definitions_file(invocation) &&
+        !option_named(invocation, "only")) {
         report_warning(invocation, "the input has no queue entry%s",
                        can_take_definitions(invocation)
                            ? "; to use " DEFINITIONS_FILE ", name it"

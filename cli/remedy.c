@@ -233,6 +233,12 @@ static bool is_passed_on(const struct invocation *invocation,
     if (lq_has_prefix(advised->name, "dlq ")) {
         return selects_broker(row);
     }
+    /* such an apply is to write, and '--expect' has counted for the whole */
+    if (lq_str_equal(advised->name, "apply") &&
+        has_option(advised->arguments, &option_only) &&
+        (row == &option_expect_dropped || lq_str_equal(row->name, "dry-run"))) {
+        return false;
+    }
     const struct command *const command =
         command_find(invocation, NULL, advised->name);
     /* a sync that deletes nothing can do without a pipe that it cannot read */

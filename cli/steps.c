@@ -331,6 +331,7 @@ static enum exit_code conclude(struct invocation *invocation,
                    : report_drift(invocation);
     case LILYQ_STEPS_REFUSED:
         report_error(invocation, "nothing was changed");
+        remedy_report_commands(invocation, false);
         return EXIT_CONFLICT;
     case LILYQ_STEPS_UNTOUCHED:
         report_error(invocation, "%snothing was changed",

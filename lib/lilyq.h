@@ -344,7 +344,8 @@ enum lilyq_info {
      * Text: the program's commands that end the drift, or part of it, after a
      * diff or an apply with conflicts, in order. Each is a line with tabs
      * between its purpose, its name, further options, and those that agree.
-     * An apply that succeeds, but leaves drift, gives "diff".
+     * An apply that succeeds, but leaves drift, gives "diff". An apply or sync
+     * that lacks another team's exchange may give the "apply" of its own.
      */
     LILYQ_INFO_COMMANDS,
     /* text: what the last prune or sync found left over, as "3 bindings, 1
@@ -451,7 +452,8 @@ struct lilyq_command {
 /*
  * The commands of LILYQ_INFO_COMMANDS as argument vectors, which need no
  * unquoting; NULL after the last. Valid until the next diff or apply, or the
- * next prune or sync with an owner or with LILYQ_OPTION_RETIRE.
+ * next prune or sync with an owner or with LILYQ_OPTION_RETIRE, or the next
+ * sync that is refused.
  */
 LILYQ_API const struct lilyq_command *lilyq_command_at(const struct lilyq *run,
                                                        size_t index);

@@ -3,6 +3,7 @@
 #include "change/apply/apply.h"
 #include "commands/diff/advise.h"
 #include "commands/diff/diff.h"
+#include "commands/diff/own_exchanges.h"
 #include "commands/diff/remains.h"
 #include "commands/diff/successors.h"
 #include "output/apply.h"
@@ -150,6 +151,12 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
         }
         if (needs_sync) {
             advise_sync(run, &request);
+        }
+        /* a conflict leads to a sync, whose refusal gives this advice */
+        if (run->commands.count == 0 &&
+            out->exchanges.conflicts + out->queues.conflicts == 0) {
+            lq_advise_own_exchanges(&run->wanted, report, &run->arena,
+                                    &run->commands);
         }
     }
     if (status == LQ_OK) {

@@ -3,6 +3,7 @@
 
 #include "broker/busy_lock.h"
 #include "commands/api/skipped.h"
+#include "commands/diff/own_exchanges.h"
 #include "commands/sync/run.h"
 #include "core/base/clock.h"
 #include "core/base/quantity.h"
@@ -354,6 +355,12 @@ static enum lilyq_status run_steps(struct lilyq *run, const char *command,
         run->commands.count = 0;
         run->retiring =
             status == LQ_OK ? lq_run_list_retiring(job, &run->commands) : 0;
+        lq_session_write_commands(run);
+    }
+    if (job->applied.ending == LILYQ_ENDED_CONFLICT) {
+        run->commands.count = 0;
+        lq_advise_own_exchanges(&job->early, &job->applied, &run->arena,
+                                &run->commands);
         lq_session_write_commands(run);
     }
     status = lq_run_end(job, status);

@@ -1,8 +1,11 @@
 #include "compare/vhosts/choose.h"
 
+#include "compare/findings/unfinished.h"
 #include "core/base/text.h"
 #include "core/routing/part.h"
 #include "plan/v2/plan.h"
+
+#include <string.h>
 
 /* The names of a plan's queues, exchanges and policies: const char *. */
 static struct lq_array list_names(const struct lq_topology *plan,
@@ -79,9 +82,10 @@ static enum lq_status report_unknown(const struct lq_topology *plan,
 
 /* The objects of a plan while they are copied, the chosen ones first. */
 struct chosen_first {
-    struct lq_topology_part set;   /* its queues are names of groups */
-    struct lq_array logicals;      /* complete before the rest is copied */
-    struct lq_map entries;         /* those logicals by name */
+    struct lq_topology_part set; /* its queues are names of groups */
+    struct lq_map alone;         /* set of the exchanges of LQ_ONLY_EXCHANGE */
+    struct lq_array logicals;    /* complete before the rest is copied */
+    struct lq_map entries;       /* those logicals by name */
     struct lq_exchange *exchanges; /* with room for all */
     struct lq_map copied;          /* those exchanges by name */
     struct lq_array queues;
@@ -127,7 +131,8 @@ static void copy_objects(struct chosen_first *copy,
     const struct lq_topology_part *const set = &copy->set;
 
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        if (!lq_map_get(&set->exchanges, plan->exchanges[i].name) != chosen) {
+        if (!lq_map_get(&set->exchanges, plan->exchanges[i].name) != chosen ||
+            lq_map_get(&copy->alone, plan->exchanges[i].name)) {
             copy_exchange(copy, plan->exchanges[i]);
         }
     }
@@ -240,6 +245,7 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
     struct chosen_first copy = {
         .set = {{.arena = arena}, {.arena = arena}, {.arena = arena}},
         .logicals.item_size = sizeof(struct lq_logical),
+        .alone.arena = arena,
         .entries.arena = arena,
         .queues.item_size = sizeof(struct lq_queue),
         .bindings.item_size = sizeof(struct lq_binding),
@@ -258,6 +264,8 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
         lq_array_add(&only, &name, arena);
         if (!all->entries) {
             lq_map_keep(&copy.set.queues, *names, &copy);
+        } else if (lq_has_prefix(name, LQ_ONLY_EXCHANGE)) {
+            lq_map_keep(&copy.alone, name + strlen(LQ_ONLY_EXCHANGE), &copy);
         }
     }
     copy_logicals(&copy, all, true);
@@ -285,6 +293,7 @@ const struct lq_topology *lq_part_of(const struct lq_topology *all,
         part->policy_count = policies.count;
         /* the v2 part has no exchange but those of its entries */
         lq_map_init(&copy.set.exchanges, arena);
+        lq_map_init(&copy.alone, arena);
         part->entries = cut(copy, all->entries, entry_count, &whole_entries);
         whole->entries = whole_entries;
     }
@@ -311,7 +320,10 @@ enum lq_status lq_choose(const struct lq_topology *all,
         if (!all->entries) {
             status =
                 lq_worse(status, lq_find_entry(all, *name, diags, &logical));
-        } else if (!lq_map_get(&known, *name)) {
+        } else if (!lq_map_get(&known, *name) &&
+                   !(lq_has_prefix(*name, LQ_ONLY_EXCHANGE) &&
+                     lq_managed_exchange(all,
+                                         *name + strlen(LQ_ONLY_EXCHANGE)))) {
             status = lq_worse(status, report_unknown(all, *name, diags));
         }
     }

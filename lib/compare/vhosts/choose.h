@@ -5,6 +5,12 @@
 #include "core/base/map.h"
 #include "core/model/topology.h"
 
+/*
+ * Before the name of an exchange, chooses that exchange alone: without its
+ * bindings, and without a queue of the same name.
+ */
+#define LQ_ONLY_EXCHANGE "exchange:"
+
 /* The set of the names of a plan's queues, exchanges and policies. */
 struct lq_map lq_topology_names(const struct lq_topology *plan,
                                 struct lq_arena *arena);
