@@ -68,7 +68,8 @@ enum lq_status lq_prune_choose(const struct lq_topology *all,
             continue;
         }
         if (all->entries && !lq_map_get(&planned, *name) &&
-            !lq_map_get(&earlier, *name) && !lq_map_get(&policies, *name) &&
+            !lq_chooses_exchange(all, *name) && !lq_map_get(&earlier, *name) &&
+            !lq_map_get(&policies, *name) &&
             !lq_live_queue(about->live, *name) &&
             !lq_live_exchange(about->live, *name)) {
             status =

@@ -37,6 +37,12 @@ struct lq_map lq_topology_names(const struct lq_topology *plan,
     return names;
 }
 
+bool lq_chooses_exchange(const struct lq_topology *plan, const char *name)
+{
+    return lq_has_prefix(name, LQ_ONLY_EXCHANGE) &&
+           lq_managed_exchange(plan, name + strlen(LQ_ONLY_EXCHANGE));
+}
+
 enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,
                              struct lq_diags *diags,
                              const struct lq_logical **out)
@@ -321,9 +327,7 @@ enum lq_status lq_choose(const struct lq_topology *all,
             status =
                 lq_worse(status, lq_find_entry(all, *name, diags, &logical));
         } else if (!lq_map_get(&known, *name) &&
-                   !(lq_has_prefix(*name, LQ_ONLY_EXCHANGE) &&
-                     lq_managed_exchange(all,
-                                         *name + strlen(LQ_ONLY_EXCHANGE)))) {
+                   !lq_chooses_exchange(all, *name)) {
             status = lq_worse(status, report_unknown(all, *name, diags));
         }
     }

@@ -11,6 +11,9 @@
  */
 #define LQ_ONLY_EXCHANGE "exchange:"
 
+/* Whether a name is that prefix and an exchange that the plan declares. */
+bool lq_chooses_exchange(const struct lq_topology *plan, const char *name);
+
 /* The set of the names of a plan's queues, exchanges and policies. */
 struct lq_map lq_topology_names(const struct lq_topology *plan,
                                 struct lq_arena *arena);
