@@ -1,6 +1,5 @@
 #include "compare/vhosts/choose.h"
 
-#include "compare/findings/unfinished.h"
 #include "core/base/text.h"
 #include "core/routing/part.h"
 #include "plan/v2/plan.h"
@@ -39,8 +38,15 @@ struct lq_map lq_topology_names(const struct lq_topology *plan,
 
 bool lq_chooses_exchange(const struct lq_topology *plan, const char *name)
 {
-    return lq_has_prefix(name, LQ_ONLY_EXCHANGE) &&
-           lq_managed_exchange(plan, name + strlen(LQ_ONLY_EXCHANGE));
+    for (size_t i = 0;
+         lq_has_prefix(name, LQ_ONLY_EXCHANGE) && i < plan->exchange_count;
+         ++i) {
+        if (lq_str_equal(plan->exchanges[i].name,
+                         name + strlen(LQ_ONLY_EXCHANGE))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 enum lq_status lq_find_entry(const struct lq_topology *plan, const char *name,

@@ -11,7 +11,7 @@
  */
 #define LQ_ONLY_EXCHANGE "exchange:"
 
-/* Whether a name is that prefix and an exchange that the plan declares. */
+/* Whether a name is that prefix and an exchange of the plan. */
 bool lq_chooses_exchange(const struct lq_topology *plan, const char *name);
 
 /* The set of the names of a plan's queues, exchanges and policies. */
