@@ -153,6 +153,24 @@ def a_consumer_records_the_failure(shop):
     assert properties.timestamp == 1 and "x-lilyq-failed-at" not in properties.headers
 
 
+def a_subscriber_keeps_the_first_key(shop):
+    section = f"[bindings:{QUEUE}]\nexchange_name = amq.topic\nrouting_keys = order.*\n"
+    service = Service(shop, QUICK + section)
+    service.edit("consumer.py", FAILURE,
+                 f"    print(routing_key, file=open('keys', 'a'), flush=True)\n{FAILURE}")
+    first = {"x-first-exchange": "amq.topic", "x-first-routing-key": "order.paid"}
+    service.channel.basic_publish("amq.topic", "order.paid", str(NEVER))
+    with service.running():
+        service.await_only({DLQ: 1})
+    service.prepare(f"lilyq dlq replay --yes --allow-refused --allow-no-consumer {QUEUE}")
+    with service.running():
+        broker.wait_until(lambda: service.attempts(NEVER) == 8, "it has had its retries again")
+        shop.wait_for(1, DLQ)
+    assert service.lines("keys") == ["order.paid"] * 8
+    (_, properties, _), = shop.take(DLQ)
+    assert first.items() <= properties.headers.items(), properties.headers
+
+
 def check_refused_retries(service):
     """The bucket takes nothing, so a message goes to the DLQ, or waits until that has room."""
     with service.running():
@@ -207,4 +225,5 @@ def a_consumer_with_a_missing_exchange(shop):
 CASES = [a_consumer_of_a_quorum_entry, a_consumer_of_a_classic_entry, a_consumer_keeps_properties,
          a_consumer_with_a_full_bucket, a_consumer_with_a_full_quorum_bucket,
          a_consumer_with_a_missing_bucket, a_consumer_with_a_missing_exchange,
-         a_consumer_without_retries, a_consumer_records_the_failure]
+         a_consumer_without_retries, a_consumer_records_the_failure,
+         a_subscriber_keeps_the_first_key]

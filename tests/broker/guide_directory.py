@@ -7,7 +7,7 @@ from harness import broker
 
 import guide_text
 from guide_reader import ADMINISTRATOR, Reader
-from guide_routes import LIMITS, SUBSCRIBER
+from guide_routes import SUBSCRIBER
 
 ROUTES, RECIPE = (text for heading, text in guide_text.page_blocks("lilyq-definitions.5")
                   if heading == "Definitions beside entries")
@@ -45,7 +45,7 @@ def subscriber(shop, text=SUBSCRIBER):
     """Return a reader who has a directory with that INI and ROUTES, and has not deployed it."""
     reader = Reader(shop)
     reader.channel.exchange_declare("billing", "topic", durable=True)
-    reader.write("topology/lilyq.ini", text + LIMITS)
+    reader.write("topology/lilyq.ini", text)
     reader.write("topology/routes.json", ROUTES)
     return reader
 

@@ -24,7 +24,7 @@ def check_services_hold(reader, *expected):
 
 def subscribe(reader):
     """Follow the recipe as the service mail."""
-    reader.write("lilyq.ini", SUBSCRIBER + LIMITS)
+    reader.write("lilyq.ini", SUBSCRIBER)
     reader.follow(SAME_EVENT, DONE, IN_SYNC, part=slice(2))
     check_subscription(reader)
 
@@ -64,7 +64,7 @@ def refused_beside_another_entry(reader):
     reader.write("ledger.ini",
                  theirs.replace("exchange_name = ledger", "exchange_name = billing"))
     reader.prepare("lilyq apply ledger.ini")
-    reader.write("lilyq.ini", SUBSCRIBER + LIMITS)
+    reader.write("lilyq.ini", SUBSCRIBER)
     reader.follow(SAME_EVENT, DONE, (4, "--ignore LQ003:mail.invoices"), part=slice(2))
     return theirs + THEIR_SECTIONS
 
