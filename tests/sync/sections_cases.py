@@ -2,7 +2,10 @@
 
 import json
 import re
+import shlex
 import sys
+
+import pika
 
 from harness import broker
 from harness.fixture import entry, run_cases
@@ -78,6 +81,86 @@ def leaves_another_teams_exchange(test, *options):
         test.run(OWNED + text, "sync", "--yes", *options)
         assert keys_of(test, "jobs") == keys
         assert_billing_is_unchanged(test)
+
+
+def advised_commands(result):
+    return [shlex.split(line) for line in re.findall(r": lilyq (apply .*)", result.stderr)]
+
+
+def subscriber_of(name, other, kind):
+    """Return the file of a service that declares the exchange `name`, and binds to `other`."""
+    inbox = name if kind == "an entry of the exchange's name" else f"{name}.inbox"
+    if kind == "definitions":
+        return {"lilyq_owner": name, "exchanges": [{"name": name, "type": "topic"}],
+                "queues": [{"name": inbox}], "bindings": [binding(other, inbox, "event")]}
+    if kind == "bindings between exchanges":
+        return {"exchanges": [{"name": name, "type": "topic"}], "queues": [{"name": inbox}],
+                "bindings": [binding(other, name, other, "exchange"), binding(name, inbox, other)]}
+    has_section = kind == "a section"
+    return (f"[broker]\nowner = {name}\npolicy_name = {name}\n" + exchange(name) * has_section
+            + entry(inbox, exchange_name=inbox if has_section else name, queue_type="quorum")
+            + bindings(other, "event", inbox))
+
+
+def mutual_subscribers_start(test, kind, *command):
+    files = {}
+    for name, other in ("left", "right"), ("right", "left"):
+        content = subscriber_of(name, other, kind)
+        files[name] = f"the {name}.{'ini' if isinstance(content, str) else 'json'}"
+        save(test, files[name], content)
+    advice, = advised_commands(test.run(entry(), *command, files["left"], status=REFUSED))
+    assert "warning" not in test.run(entry(), *advice).stderr
+    assert "left" in exchanges(test) and "right" not in exchanges(test) and not queues(test)
+    assert not advised_commands(test.run(entry(), *command, files["left"], status=REFUSED))
+    for name in "right", "left":
+        test.run(entry(), "sync", "--yes", files[name])
+    for number, (name, other) in enumerate((("left", "right"), ("right", "left"))):
+        test.run(entry(), "diff", files[name])
+        test.fill([number], other, other if kind == "bindings between exchanges" else "event")
+        assert take(test, name if name in queues(test) else f"{name}.inbox") == [number]
+
+
+def a_binding_with_arguments_goes_to_a_definitions_file(test):
+    arguments = {"x-match": "all", "kind": "mail"}
+    test.run(OWNED + entry(), "apply")
+    test.vhost.channel.queue_bind("jobs", "amq.topic", "order.*")
+    assert "[bindings:" in test.run(OWNED + entry(), "diff").stdout
+    test.vhost.channel.queue_unbind("jobs", "amq.topic", "order.*")
+    test.vhost.channel.queue_bind("jobs", "amq.headers", "", arguments)
+    text = words(test.run(OWNED + entry(), "diff").stdout)
+    assert "[bindings:" not in text and "definitions file" in text, text
+    shown = json.loads(re.search(r"arguments (\{.*?\})", text)[1])
+    save(test, "routes.json",
+         {"bindings": [binding("amq.headers", "jobs", "") | {"arguments": shown}]})
+    test.run(OWNED + entry(), "sync", "--yes", "lilyq.ini", "routes.json")
+    assert "amq.headers" not in test.run(OWNED + entry(), "diff", "lilyq.ini",
+                                         "routes.json").stdout
+    for number, kind in enumerate(("mail", "payroll", "mail")):
+        test.vhost.channel.basic_publish("amq.headers", "", str(number),
+                                         pika.BasicProperties(headers={"kind": kind}))
+    broker.wait_until(lambda: test.vhost.ready("jobs") == 2, "only the mails have arrived")
+
+
+def keeps_another_teams_auto_delete_exchange(test, edit, memory):
+    test.vhost.channel.exchange_declare("billing", "topic", durable=True, auto_delete=True)
+    head = OWNED * (memory != "--against") + entry() + entry("tasks")
+    after = head + {"the section leaves": "",
+                    "the key moves to another exchange": bindings("amq.topic", "paid"),
+                    "the key moves to another queue": bindings("billing", "paid", "tasks"),
+                    "the key changes": bindings("billing", "due")}[edit]
+    save(test, "old.ini", head + bindings("billing", "paid"))
+    test.run(after, "sync", "--yes", "old.ini")
+    options = ("--against", "old.ini") * (memory == "--against")
+    review = test.run(after, "sync", "--dry-run", *options, status=DRIFT).stdout
+    assert ("lilyq.anchor" in review) == ("billing" not in after), review
+    if memory == "--steps":
+        steps = test.run(after, "sync", "--dry-run", "-o", "json", status=DRIFT).stdout
+        options = "--steps", "steps.txt"
+        save(test, "steps.txt", steps)
+    test.run(after, "sync", "--yes", *options)
+    assert "billing" in exchanges(test) and ("billing", "paid") not in keys_of(test, "jobs")
+    test.run(after, "diff")
+    test.run(after, "sync", "--dry-run")
 
 
 def definitions_and_sections_are_the_same(test, settings):
@@ -258,6 +341,15 @@ CASES = [
     (rehearse_sees_a_section_before_its_deployment,),
     (lint_with_a_broker_sees_a_section_before_its_deployment,),
     *((refuses_a_missing_exchange_before_any_write, *command) for command in DEPLOYMENTS),
+    *((mutual_subscribers_start, kind, *command) for kind, command in (
+        ("a section", ("apply",)), ("an entry", ("sync", "--yes")),
+        ("an entry of the exchange's name", ("apply", "--dry-run")),
+        ("definitions", ("sync", "--dry-run")), ("bindings between exchanges", ("apply",)))),
+    (a_binding_with_arguments_goes_to_a_definitions_file,),
+    *((keeps_another_teams_auto_delete_exchange, "the section leaves", memory)
+      for memory in ("an owner", "--against", "--steps")),
+    *((keeps_another_teams_auto_delete_exchange, f"the key {edit}", "an owner")
+      for edit in ("changes", "moves to another exchange", "moves to another queue")),
     (leaves_another_teams_exchange,),
     (leaves_another_teams_exchange, "--owns-vhost"),
     *((definitions_and_sections_are_the_same, settings) for settings in SETTINGS),
