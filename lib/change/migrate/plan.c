@@ -750,9 +750,8 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
     replace_queues(&planner);
     for_each_queue(&planner, bind_transfer_exchanges);
     if (lq_has_v2_part(plan)) {
-        lq_arena_note(arena,
-                      lq_diff_unexpected(lq_v2_part(lq_whole(plan)),
-                                         input->live, arena, &out->extras));
+        lq_arena_note(arena, lq_diff_unexpected(lq_whole(plan), input->live,
+                                                arena, &out->extras));
     }
     if (plan->entries) {
         lq_diff_undefined(plan, input->live, false, arena, &out->extras);

@@ -8,6 +8,7 @@
 #include "compare/findings/defined.h"
 #include "compare/findings/listed.h"
 #include "compare/findings/unfinished.h"
+#include "core/base/scratch.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/model/removal.h"
@@ -385,8 +386,9 @@ void lq_prune_keep(const struct lq_prune_case *about,
     }
 }
 
-enum lq_status lq_prune(const struct lq_prune_case *about,
-                        struct lq_diags *diags, struct lq_steps *out)
+/* Fills in `out`, and the lists of `about`. Returns as lq_prune(). */
+static enum lq_status find_steps(const struct lq_prune_case *about,
+                                 struct lq_diags *diags, struct lq_steps *out)
 {
     struct lq_arena *const arena = diags->arena;
     struct lq_live after;
@@ -422,4 +424,89 @@ enum lq_status lq_prune(const struct lq_prune_case *about,
         return LQ_NOMEM;
     }
     return diags->error_count > pruner.errors ? LQ_REFUSED : LQ_OK;
+}
+
+static const char *copy_text(const char *text, struct lq_arena *arena)
+{
+    return text ? lq_strdup(arena, text) : NULL;
+}
+
+static const struct lq_argument *copy_table(const struct lq_argument *table,
+                                            size_t count,
+                                            struct lq_arena *arena)
+{
+    struct lq_argument *const copy =
+        lq_clone(arena, table, count * sizeof(*table));
+
+    for (size_t i = 0; copy && i < count; ++i) {
+        copy[i].key = copy_text(table[i].key, arena);
+        copy[i].text = copy_text(table[i].text, arena);
+    }
+    return copy;
+}
+
+/*
+ * Moves steps, or NULL, to `arena`, with all that find_steps() has made for
+ * them. The names and keys of a binding are those of a reading or a plan.
+ */
+static void copy_steps(struct lq_steps *steps, struct lq_arena *arena)
+{
+    if (!steps) {
+        return;
+    }
+    const struct lq_steps found = *steps;
+
+    lq_array_init(&steps->items, sizeof(struct lq_step));
+    for (size_t i = 0; i < found.items.count; ++i) {
+        struct lq_step step = *lq_step_at(&found, i);
+        const char **const texts[] = {&step.name, &step.to, &step.why,
+                                      &step.lapse, &step.former_key};
+
+        for (size_t k = 0; k < LQ_COUNT_OF(texts); ++k) {
+            *texts[k] = copy_text(*texts[k], arena);
+        }
+        if (step.binding) {
+            struct lq_binding binding = *step.binding;
+
+            binding.arguments =
+                copy_table(binding.arguments, binding.argument_count, arena);
+            step.binding = lq_clone(arena, &binding, sizeof(binding));
+        }
+        if (step.policy) {
+            struct lq_policy policy = *step.policy;
+
+            policy.name = step.name;
+            policy.pattern = copy_text(policy.pattern, arena);
+            policy.keys = copy_table(policy.keys, policy.key_count, arena);
+            step.policy = lq_clone(arena, &policy, sizeof(policy));
+        }
+        lq_steps_add(steps, &step, arena);
+    }
+}
+
+/* A run prunes several times, and each time predicts whole states. */
+enum lq_status lq_prune(const struct lq_prune_case *about,
+                        struct lq_diags *diags, struct lq_steps *out)
+{
+    struct lq_arena *const arena = diags->arena;
+    struct lq_arena scratch = lq_scratch_of(arena);
+    struct lq_prune_case inner = *about;
+    struct lq_live live = *about->live;
+    struct lq_array *const unread = about->unread;
+
+    inner.live = &live;
+    diags->arena = live.arena = &scratch;
+    const enum lq_status status = find_steps(&inner, diags, out);
+    diags->arena = arena;
+    copy_steps(out, arena);
+    copy_steps(about->kept, arena);
+    copy_steps(about->retained, arena);
+    copy_steps(about->postponed, arena);
+    if (unread) {
+        unread->items =
+            lq_clone(arena, unread->items, unread->count * unread->item_size);
+        unread->capacity = unread->count;
+    }
+    lq_arena_free(&scratch);
+    return lq_arena_status(arena, status);
 }

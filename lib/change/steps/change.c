@@ -11,12 +11,35 @@
 const char *const lq_action_codes[LQ_ACTION_COUNT] = {
     "create", "update", "replace", "rename", "delete", "keep"};
 
+/* An object of a reading. */
+struct read_object {
+    enum lq_step_kind kind; /* of a step that has its state */
+    const void *object;     /* a struct lq_live_queue, or the like */
+    const char *vhost;
+};
+
+/*
+ * The objects that have one name, or are bound to it. A state takes kilobytes,
+ * and a run changes few objects, so it is made only when the name is asked for.
+ */
+struct named_objects {
+    struct lq_array waiting; /* struct read_object, without a state so far */
+    struct lq_map states;    /* json_t, by id */
+};
+
+struct read_bindings {
+    struct lq_array bindings; /* as in struct lq_live */
+    const char *vhost;
+};
+
 void lq_changes_init(struct lq_changes *changes, struct lq_arena *arena)
 {
     *changes = (struct lq_changes){
         .items.item_size = sizeof(struct lq_change *),
         .by_id.arena = arena,
         .present.arena = arena,
+        .named.arena = arena,
+        .readings.item_size = sizeof(struct read_bindings),
         .dependents.items.item_size = sizeof(struct lq_step)};
 }
 
@@ -108,65 +131,111 @@ struct lq_change *lq_changes_add(struct lq_changes *changes,
 }
 
 /* Notes the object of a step as present, in the state that the step has. */
-static void note(struct lq_changes *changes, const struct lq_step *step)
+static void note(struct lq_map *states, const struct lq_step *step)
 {
-    struct lq_arena *const arena = changes->present.arena;
+    lq_map_keep(states, lq_step_id(step, states->arena),
+                state_of(step, states->arena));
+}
 
-    lq_map_keep(&changes->present, lq_step_id(step, arena),
-                state_of(step, arena));
+/* An unfinished migration may have lent a binding to the temporary queue. */
+static const char *destination_of(const struct lq_live_binding *binding,
+                                  struct lq_arena *arena)
+{
+    const char *const original = lq_original_name(binding->destination, arena);
+
+    return original ? original : binding->destination;
+}
+
+static void note_object(struct lq_map *states, const char *name,
+                        const struct read_object *read)
+{
+    struct lq_arena *const arena = states->arena;
+    struct lq_step step = {
+        .kind = read->kind, .name = name, .vhost = read->vhost};
+    struct lq_exchange exchange;
+    struct lq_queue queue;
+    struct lq_policy policy;
+
+    if (step.kind == LQ_STEP_DECLARE_EXCHANGE) {
+        exchange = lq_planned_exchange_of(read->object, arena);
+        step.exchange = &exchange;
+    } else if (step.kind == LQ_STEP_DECLARE_QUEUE) {
+        queue = lq_planned_queue_of(read->object, arena);
+        step.queue = &queue;
+        step.default_type = ((const struct lq_live_queue *)read->object)->type;
+    } else if (step.kind == LQ_STEP_SET_POLICY) {
+        policy = lq_planned_policy_of(read->object, arena);
+        step.policy = &policy;
+    } else {
+        step.binding = lq_planned_binding_of(read->object, arena);
+    }
+    note(states, &step);
+}
+
+json_t *lq_changes_present(const struct lq_changes *changes, const char *name,
+                           const char *id)
+{
+    struct named_objects *const named = lq_map_get(&changes->named, name);
+    json_t *const record = lq_map_get(&changes->present, id);
+
+    if (record || !named) {
+        return record;
+    }
+    for (size_t i = 0; i < named->waiting.count; ++i) {
+        note_object(&named->states, name, lq_array_at(&named->waiting, i));
+    }
+    named->waiting.count = 0;
+    return lq_map_get(&named->states, id);
+}
+
+static void add_named(struct lq_changes *changes, const char *name,
+                      struct read_object read)
+{
+    struct lq_arena *const arena = changes->named.arena;
+    struct named_objects *named = lq_map_get(&changes->named, name);
+
+    if (!named && (named = lq_alloc(arena, sizeof(*named)))) {
+        named->waiting.item_size = sizeof(read);
+        named->states.arena = arena;
+        lq_map_keep(&changes->named, name, named);
+    }
+    if (named) {
+        lq_array_add(&named->waiting, &read, arena);
+    }
 }
 
 void lq_changes_note_live(struct lq_changes *changes,
                           const struct lq_live *live, const char *vhost)
 {
-    struct lq_arena *const arena = changes->present.arena;
+    struct lq_arena *const arena = changes->named.arena;
 
-    for (size_t i = 0; i < live->exchanges.count && !arena->failed; ++i) {
-        const struct lq_exchange exchange =
-            lq_planned_exchange_of(lq_live_exchange_at(live, i), arena);
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        const struct lq_live_exchange *const at = lq_live_exchange_at(live, i);
 
-        note(changes, &(struct lq_step){.kind = LQ_STEP_DECLARE_EXCHANGE,
-                                        .name = exchange.name,
-                                        .exchange = &exchange,
-                                        .vhost = vhost});
+        add_named(changes, at->name,
+                  (struct read_object){LQ_STEP_DECLARE_EXCHANGE, at, vhost});
     }
-    for (size_t i = 0; i < live->queues.count && !arena->failed; ++i) {
-        const struct lq_live_queue *const found = lq_live_queue_at(live, i);
-        const struct lq_queue queue = lq_planned_queue_of(found, arena);
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const at = lq_live_queue_at(live, i);
 
-        note(changes, &(struct lq_step){.kind = LQ_STEP_DECLARE_QUEUE,
-                                        .name = queue.name,
-                                        .queue = &queue,
-                                        .default_type = found->type,
-                                        .vhost = vhost});
+        add_named(changes, at->name,
+                  (struct read_object){LQ_STEP_DECLARE_QUEUE, at, vhost});
     }
-    for (size_t i = 0; i < live->bindings.count && !arena->failed; ++i) {
-        const struct lq_live_binding *const found = lq_live_binding_at(live, i);
-        const char *const original =
-            lq_original_name(found->destination, arena);
-        /* an unfinished migration has lent it to the temporary queue */
-        const struct lq_step step = {
-            .kind = LQ_STEP_UNBIND,
-            .name = original ? original : found->destination,
-            .binding = lq_planned_binding_of(found, arena),
-            .vhost = vhost};
+    for (size_t i = 0; i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 
-        note(changes, &step);
-        if (*found->source && !lq_name_is_road(found->source) &&
-            !lq_has_prefix(found->source, LQ_BACKUP_PREFIX) &&
-            !lq_has_prefix(found->destination, LQ_BACKUP_PREFIX)) {
-            lq_steps_add(&changes->dependents, &step, arena);
-        }
+        add_named(changes, destination_of(at, arena),
+                  (struct read_object){LQ_STEP_UNBIND, at, vhost});
     }
-    for (size_t i = 0; i < live->policies.count && !arena->failed; ++i) {
-        const struct lq_policy policy =
-            lq_planned_policy_of(lq_live_policy_at(&live->policies, i), arena);
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        const struct lq_live_policy *const at =
+            lq_live_policy_at(&live->policies, i);
 
-        note(changes, &(struct lq_step){.kind = LQ_STEP_SET_POLICY,
-                                        .name = policy.name,
-                                        .policy = &policy,
-                                        .vhost = vhost});
+        add_named(changes, at->name,
+                  (struct read_object){LQ_STEP_SET_POLICY, at, vhost});
     }
+    lq_array_add(&changes->readings,
+                 &(struct read_bindings){live->bindings, vhost}, arena);
 }
 
 void lq_changes_note_records(struct lq_changes *changes,
@@ -179,7 +248,7 @@ void lq_changes_note_records(struct lq_changes *changes,
             .name = lq_record_label(record, changes->present.arena),
             .record = record};
 
-        note(changes, &step);
+        note(&changes->present, &step);
         lq_steps_add(&changes->dependents, &step, changes->present.arena);
     }
 }
@@ -194,7 +263,7 @@ static struct lq_change *change_of(struct lq_changes *changes,
 
     if (changes->items.count > count) {
         change->before = change->after =
-            lq_map_get(&changes->present, change->id);
+            lq_changes_present(changes, change->name, change->id);
     }
     return change;
 }
@@ -284,6 +353,48 @@ static bool is_deleted(const struct lq_changes *changes, const char *name,
     return change && !change->after;
 }
 
+/* Whether the binding of a step goes with its source or its destination. */
+static bool loses_an_end(const struct lq_changes *changes,
+                         const struct lq_step *step)
+{
+    return is_deleted(changes, step->binding->source, LQ_STEP_DELETE_EXCHANGE,
+                      step->vhost) ||
+           is_deleted(changes, step->name,
+                      step->binding->to_exchange ? LQ_STEP_DELETE_EXCHANGE
+                                                 : LQ_STEP_DELETE_QUEUE,
+                      step->vhost);
+}
+
+/* Deletes the bindings of a reading that lose an end, which `gone` names. */
+static void take_bindings(struct lq_changes *changes,
+                          const struct read_bindings *read,
+                          const struct lq_map *gone)
+{
+    struct lq_arena *const arena = gone->arena;
+
+    for (size_t i = 0; i < read->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_array_pointer(&read->bindings, i);
+        struct lq_step step = {.kind = LQ_STEP_UNBIND,
+                               .name = destination_of(at, arena),
+                               .vhost = read->vhost};
+
+        if ((lq_map_get(gone, at->source) || lq_map_get(gone, step.name)) &&
+            *at->source && !lq_name_is_road(at->source) &&
+            !lq_has_prefix(at->source, LQ_BACKUP_PREFIX) &&
+            !lq_has_prefix(at->destination, LQ_BACKUP_PREFIX) &&
+            (step.binding = lq_planned_binding_of(at, arena)) &&
+            loses_an_end(changes, &step)) {
+            const struct lq_step *const kept =
+                lq_clone(arena, &step, sizeof(step));
+
+            if (kept) {
+                take_step(changes, kept);
+            }
+        }
+    }
+}
+
 /* Settles the action and the text. False if the steps undo each other. */
 static bool settle(const struct lq_changes *changes, struct lq_change *change)
 {
@@ -296,7 +407,8 @@ static bool settle(const struct lq_changes *changes, struct lq_change *change)
             .name = lq_old_queue(change->last->replaced)->name,
             .vhost = change->vhost};
 
-        change->before = lq_map_get(&changes->present, lq_step_id(&old, arena));
+        change->before =
+            lq_changes_present(changes, old.name, lq_step_id(&old, arena));
         change->text =
             lq_text_in_vhost(lq_format(arena, "rename queue '%s' to '%s'",
                                        lq_shown(arena, old.name), name),
@@ -322,6 +434,7 @@ void lq_changes_find(struct lq_changes *changes, const struct lq_steps *steps)
 {
     struct lq_arena *const arena = changes->by_id.arena;
     struct lq_map deleted_records = {.arena = arena};
+    struct lq_map gone = {.arena = arena}; /* set of names, of any kind */
     size_t kept = 0;
 
     for (size_t i = 0; i < steps->items.count; ++i) {
@@ -331,6 +444,16 @@ void lq_changes_find(struct lq_changes *changes, const struct lq_steps *steps)
         if (step->kind == LQ_STEP_DELETE_RECORD) {
             lq_map_keep(&deleted_records, step->record->id, step->record);
         }
+    }
+    for (size_t i = 0; i < changes->items.count; ++i) {
+        const struct lq_change *const change = lq_change_at(changes, i);
+
+        if (!change->after) {
+            lq_map_keep(&gone, change->name, change);
+        }
+    }
+    for (size_t i = 0; i < changes->readings.count; ++i) {
+        take_bindings(changes, lq_array_at(&changes->readings, i), &gone);
     }
     /* a rename may bring along a binding from an exchange that then goes */
     for (size_t i = 0; i < steps->items.count; ++i) {
@@ -347,13 +470,7 @@ void lq_changes_find(struct lq_changes *changes, const struct lq_steps *steps)
 
         if (step->record
                 ? lq_left_user_of(step->record, &deleted_records) != NULL
-                : is_deleted(changes, step->binding->source,
-                             LQ_STEP_DELETE_EXCHANGE, step->vhost) ||
-                      is_deleted(changes, step->name,
-                                 step->binding->to_exchange
-                                     ? LQ_STEP_DELETE_EXCHANGE
-                                     : LQ_STEP_DELETE_QUEUE,
-                                 step->vhost)) {
+                : loses_an_end(changes, step)) {
             take_step(changes, step);
         }
     }

@@ -45,10 +45,10 @@ struct lq_change {
 struct lq_changes {
     struct lq_array items; /* struct lq_change *, in the order of their steps */
     struct lq_map by_id;   /* the same */
-    struct lq_map present; /* the json_t of each object of the broker, by id */
-    /* The deletion of each binding and record, which may go with another
-     * object.
-     */
+    struct lq_map present; /* the json_t of each record of the broker, by id */
+    struct lq_map named;   /* its other objects, for lq_changes_present() */
+    struct lq_array readings; /* their bindings, which may go with an end */
+    /* The deletion of each record, which may go with its user. */
     struct lq_steps dependents;
 };
 
@@ -69,13 +69,17 @@ struct lq_change *lq_changes_add(struct lq_changes *changes,
                                  struct lq_change change);
 
 /*
- * Notes the objects of a reading as `present`, unless an earlier reading had
- * them. `vhost` is as in a change.
+ * Notes the objects of a reading as present, unless an earlier reading had
+ * them. They must last as long as the changes. `vhost` is as in a change.
  */
 void lq_changes_note_live(struct lq_changes *changes,
                           const struct lq_live *live, const char *vhost);
 void lq_changes_note_records(struct lq_changes *changes,
                              const struct lq_records *records);
+
+/* The state of a present object, by the name and id of its change; or NULL. */
+json_t *lq_changes_present(const struct lq_changes *changes, const char *name,
+                           const char *id);
 
 /*
  * Finds what the steps make of the present objects, and of the bindings that go

@@ -310,14 +310,15 @@ static bool is_missed(const struct lq_changes *changes,
                       const struct lq_change *then, struct lq_arena *arena)
 {
     const struct lq_change *const now = lq_map_get(&changes->by_id, then->id);
+    const bool renames = then->action == LQ_ACTION_RENAME;
+    const char *const name =
+        renames ? lq_json_get_text(then->before, "name", "") : then->name;
     const char *const id =
-        then->action == LQ_ACTION_RENAME
-            ? lq_step_id(&(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
-                                           .name = lq_json_get_text(
-                                               then->before, "name", ""),
-                                           .vhost = then->vhost},
-                         arena)
-            : then->id;
+        renames ? lq_step_id(&(struct lq_step){.kind = LQ_STEP_DELETE_QUEUE,
+                                               .name = name,
+                                               .vhost = then->vhost},
+                             arena)
+                : then->id;
 
     /* the entries no longer write a policy that has only retired queues */
     if (now && now->retained && lq_str_equal(now->kind, "policy") &&
@@ -326,7 +327,7 @@ static bool is_missed(const struct lq_changes *changes,
     }
     return !(now && (now->action != LQ_ACTION_KEEP || !then->after)) &&
            !is_same(then->before, then->after) &&
-           is_same(then->before, lq_map_get(&changes->present, id));
+           is_same(then->before, lq_changes_present(changes, name, id));
 }
 
 /* lilyq's interim policies and anchors depend on progress and backlogs. */

@@ -127,7 +127,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
     enum lq_status status = LQ_OK;
 
     if (lq_has_v2_part(plan)) {
-        status = exact ? LQ_OK : lq_diff_unexpected(entries, live, arena, diff);
+        status = exact ? LQ_OK : lq_diff_unexpected(plan, live, arena, diff);
     } else if (!lq_live_has(live, LQ_LIVE_HAS_BINDINGS)) {
         lq_diff_add(diff, &unseen, arena); /* the checks of v2 add it too */
     }

@@ -1,6 +1,7 @@
 #include "compare/findings/compare.h"
 
 #include "compare/findings/weights.h"
+#include "core/base/scratch.h"
 #include "core/base/shell.h"
 #include "core/base/text.h"
 #include "core/base/version.h"
@@ -220,7 +221,8 @@ enum lq_status lq_diff(const struct lq_topology *plan,
                        struct lq_diff *out)
 {
     struct lq_differ differ = {.live = live, .arena = arena, .diff = out};
-    struct lq_binding_index index = {.live = live, .ids.arena = arena};
+    struct lq_arena scratch = lq_scratch_of(arena);
+    struct lq_binding_index index = {.live = live, .ids.arena = &scratch};
 
     *out = (struct lq_diff){.counts = {0}};
     for (size_t i = 0; i < plan->exchange_count; ++i) {
@@ -232,6 +234,7 @@ enum lq_status lq_diff(const struct lq_topology *plan,
     for (size_t i = 0; i < plan->binding_count; ++i) {
         check_binding(&differ, &index, &plan->bindings[i]);
     }
+    lq_arena_free(&scratch);
     lq_diff_mark_reweighted(plan, live, arena, out);
     return lq_arena_status(arena, LQ_OK);
 }

@@ -2,6 +2,7 @@
 
 #include "compare/findings/compare.h"
 #include "compare/findings/index.h"
+#include "core/base/scratch.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/policy/during.h"
@@ -20,7 +21,8 @@ struct keyed_finding {
 struct undefined_search {
     const struct lq_topology *plan;
     const struct lq_live *live;
-    struct lq_arena *arena;
+    struct lq_arena *arena;   /* scratch */
+    struct lq_arena *lasting; /* for what a finding points to */
     struct lq_plan_index planned;
     /* What needs no finding here: objects that the plan spares, and those that
        the checks of v2 found. Only the keys count. */
@@ -185,7 +187,7 @@ static void check_binding(struct undefined_search *search,
         add(search, LQ_BINDING, lq_live_binding_id(binding, search->arena));
     if (finding) {
         finding->name = to;
-        finding->binding = lq_planned_binding_of(binding, search->arena);
+        finding->binding = lq_planned_binding_of(binding, search->lasting);
         finding->to_exchange = binding->to_exchange;
     }
     if (finding && finding->binding) {
@@ -251,15 +253,17 @@ void lq_diff_undefined(const struct lq_topology *plan,
     const struct lq_topology policies_alone = {
         .policies = plan->policies, .policy_count = plan->policy_count};
     const struct lq_array *const policies = &live->policies;
+    struct lq_arena scratch = lq_scratch_of(arena);
     struct undefined_search search = {
         .plan = plan,
         .live = live,
-        .arena = arena,
+        .arena = &scratch,
+        .lasting = arena,
         .planned =
-            lq_plan_index_of(policies_only ? &policies_alone : plan, arena),
+            lq_plan_index_of(policies_only ? &policies_alone : plan, &scratch),
         .settled =
-            lq_plan_index_of(plan->spared ? plan->spared : &nothing, arena),
-        .ends.arena = arena,
+            lq_plan_index_of(plan->spared ? plan->spared : &nothing, &scratch),
+        .ends.arena = &scratch,
         .found.item_size = sizeof(struct keyed_finding)};
 
     drop_defined(&search, diff);
@@ -283,6 +287,7 @@ void lq_diff_undefined(const struct lq_topology *plan,
     for (size_t i = 0; i < search.found.count; ++i) {
         lq_diff_add(diff, &found[i].finding, arena);
     }
+    lq_arena_free(&scratch);
 }
 
 /* Whether a queue has its type from the files' default, and is not classic. */

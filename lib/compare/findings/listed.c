@@ -2,6 +2,7 @@
 
 #include "compare/findings/compare.h"
 #include "compare/findings/unfinished.h"
+#include "core/base/scratch.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/model/own.h"
@@ -14,8 +15,8 @@
 struct listed_search {
     const struct lq_topology *plan;
     const struct lq_live *live;
-    struct lq_arena *arena;
-    struct lq_map left; /* set of the listed lines that the plan lacks */
+    struct lq_arena *arena; /* scratch: no finding may point into it */
+    struct lq_map left;     /* set of the listed lines that the plan lacks */
     struct lq_own entries;
     struct lq_map old_names; /* of renamed queues, by their new names */
     struct lq_map moving;    /* set of those old names: a rename ends them */
@@ -166,7 +167,7 @@ static void find_bindings(struct listed_search *search,
         struct lq_binding *const binding =
             binding_has_left(search, at, line) &&
                     !lq_line_set_has(planned, line)
-                ? lq_planned_binding_of(at, search->arena)
+                ? lq_planned_binding_of(at, search->live->arena)
                 : NULL;
 
         if (!binding) {
@@ -268,7 +269,8 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
                               const struct lq_map *renames,
                               struct lq_diff *diff)
 {
-    struct lq_arena *const arena = live->arena;
+    struct lq_arena scratch = lq_scratch_of(live->arena);
+    struct lq_arena *const arena = &scratch;
     const struct lq_owner_list *const list = lq_list_of_plan(plan, live);
     struct listed_search search = {.plan = plan,
                                    .live = live,
@@ -294,7 +296,8 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
     }
     if ((search.left.count == 0 && !lq_has_removals(plan)) ||
         lq_own_init(&search.entries, lq_v2_part(plan), arena) != LQ_OK) {
-        return lq_arena_status(arena, LQ_OK);
+        lq_arena_free(&scratch);
+        return lq_arena_status(live->arena, LQ_OK);
     }
     find_renames(&search, renames ? renames : &(struct lq_map){0});
     find_bindings(&search, &planned);
@@ -306,11 +309,12 @@ enum lq_status lq_diff_listed(const struct lq_topology *plan,
     for (enum lq_resource kind = 0; kind < LQ_VHOST; ++kind) {
         for (size_t i = 0; i < search.found.count; ++i) {
             if (found[i].finding.resource == kind) {
-                lq_diff_add(diff, &found[i].finding, arena);
+                lq_diff_add(diff, &found[i].finding, live->arena);
             }
         }
     }
-    return lq_diff_order(plan, arena, diff);
+    lq_arena_free(&scratch);
+    return lq_diff_order(plan, live->arena, diff);
 }
 
 const char *lq_finding_other_owner(const struct lq_finding *finding,

@@ -16,6 +16,7 @@ struct extras {
     const struct lq_live *live;
     struct lq_arena *arena;
     struct lq_diff *diff;
+    bool has_definitions; /* or sections: they bind the main queues too */
 };
 
 /* "a=1, b=x" */
@@ -118,7 +119,9 @@ static void check_destination(const struct extras *extras,
             about.logical = planned->logical;
         }
     }
-    if (about.logical) {
+    /* lq_diff_undefined() knows which further bindings the files have */
+    if (about.logical &&
+        !(extras->has_definitions && about.role == LQ_ROLE_MAIN)) {
         add_binding(extras, binding, &about, codes[about.role]);
     }
 }
@@ -304,9 +307,12 @@ enum lq_status lq_diff_unexpected(const struct lq_topology *plan,
     const struct lq_finding unseen = {
         .code = LQ_EXTRAS_NOT_SEEN, .resource = LQ_VHOST, .name = live->vhost};
     const size_t from = diff->findings.count;
-    struct extras extras = {.live = live, .arena = arena, .diff = diff};
+    struct extras extras = {.live = live,
+                            .arena = arena,
+                            .diff = diff,
+                            .has_definitions = plan->entries != NULL};
 
-    if (lq_own_init(&extras.own, plan, arena) != LQ_OK) {
+    if (lq_own_init(&extras.own, lq_v2_part(plan), arena) != LQ_OK) {
         return LQ_NOMEM;
     }
     lq_formers_init(&extras.formers, &extras.own, live, arena);

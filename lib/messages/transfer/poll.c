@@ -1,10 +1,10 @@
 #include "messages/transfer/poll.h"
 
+#include "core/base/scratch.h"
+
 static void enter(struct lq_arena *scratch, struct lq_diags *diags)
 {
-    *scratch = (struct lq_arena){.limit = diags->arena->limit,
-                                 .failed = diags->arena->failed,
-                                 .outer = diags->arena};
+    *scratch = lq_scratch_of(diags->arena);
     diags->arena = scratch;
 }
 
