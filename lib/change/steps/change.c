@@ -4,6 +4,7 @@
 #include "change/steps/replaced.h"
 #include "change/steps/temporary.h"
 #include "compare/records/remove.h"
+#include "core/base/scratch.h"
 #include "core/base/text.h"
 #include "core/json/dump.h"
 #include "core/state/planned.h"
@@ -19,12 +20,13 @@ struct read_object {
 };
 
 /*
- * The objects that have one name, or are bound to it. A state takes kilobytes,
- * and a run changes few objects, so it is made only when the name is asked for.
+ * The objects that have one name, or are bound to it. An id is slow to make,
+ * and a run changes few objects, so they get their ids when the name is asked
+ * for.
  */
 struct named_objects {
-    struct lq_array waiting; /* struct read_object, without a state so far */
-    struct lq_map states;    /* json_t, by id */
+    struct lq_array waiting; /* struct read_object, without an id so far */
+    struct lq_map by_id;     /* the others */
 };
 
 struct read_bindings {
@@ -130,13 +132,6 @@ struct lq_change *lq_changes_add(struct lq_changes *changes,
     return item;
 }
 
-/* Notes the object of a step as present, in the state that the step has. */
-static void note(struct lq_map *states, const struct lq_step *step)
-{
-    lq_map_keep(states, lq_step_id(step, states->arena),
-                state_of(step, states->arena));
-}
-
 /* An unfinished migration may have lent a binding to the temporary queue. */
 static const char *destination_of(const struct lq_live_binding *binding,
                                   struct lq_arena *arena)
@@ -146,10 +141,10 @@ static const char *destination_of(const struct lq_live_binding *binding,
     return original ? original : binding->destination;
 }
 
-static void note_object(struct lq_map *states, const char *name,
-                        const struct read_object *read)
+/* Sets the `id` of an object. If `id` is NULL, returns its state instead. */
+static json_t *read_state(const struct read_object *read, const char *name,
+                          const char **id, struct lq_arena *arena)
 {
-    struct lq_arena *const arena = states->arena;
     struct lq_step step = {
         .kind = read->kind, .name = name, .vhost = read->vhost};
     struct lq_exchange exchange;
@@ -169,7 +164,11 @@ static void note_object(struct lq_map *states, const char *name,
     } else {
         step.binding = lq_planned_binding_of(read->object, arena);
     }
-    note(states, &step);
+    if (id) {
+        *id = lq_step_id(&step, arena);
+        return NULL;
+    }
+    return state_of(&step, arena);
 }
 
 json_t *lq_changes_present(const struct lq_changes *changes, const char *name,
@@ -181,11 +180,21 @@ json_t *lq_changes_present(const struct lq_changes *changes, const char *name,
     if (record || !named) {
         return record;
     }
+    struct lq_arena *const arena = changes->named.arena;
+
     for (size_t i = 0; i < named->waiting.count; ++i) {
-        note_object(&named->states, name, lq_array_at(&named->waiting, i));
+        const struct read_object *const at = lq_array_at(&named->waiting, i);
+        struct lq_arena scratch = lq_scratch_of(arena);
+        const char *its_id = NULL;
+
+        read_state(at, name, &its_id, &scratch);
+        lq_map_keep(&named->by_id, lq_strdup(arena, its_id), at);
+        lq_arena_free(&scratch);
     }
-    named->waiting.count = 0;
-    return lq_map_get(&named->states, id);
+    lq_array_init(&named->waiting, sizeof(struct read_object));
+    const struct read_object *const found = lq_map_get(&named->by_id, id);
+
+    return found ? read_state(found, name, NULL, arena) : NULL;
 }
 
 static void add_named(struct lq_changes *changes, const char *name,
@@ -196,7 +205,7 @@ static void add_named(struct lq_changes *changes, const char *name,
 
     if (!named && (named = lq_alloc(arena, sizeof(*named)))) {
         named->waiting.item_size = sizeof(read);
-        named->states.arena = arena;
+        named->by_id.arena = arena;
         lq_map_keep(&changes->named, name, named);
     }
     if (named) {
@@ -241,15 +250,17 @@ void lq_changes_note_live(struct lq_changes *changes,
 void lq_changes_note_records(struct lq_changes *changes,
                              const struct lq_records *records)
 {
+    struct lq_arena *const arena = changes->present.arena;
+
     for (size_t i = 0; i < records->items.count; ++i) {
         const struct lq_record *const record = lq_record_at(records, i);
-        const struct lq_step step = {
-            .kind = LQ_STEP_DELETE_RECORD,
-            .name = lq_record_label(record, changes->present.arena),
-            .record = record};
+        const struct lq_step step = {.kind = LQ_STEP_DELETE_RECORD,
+                                     .name = lq_record_label(record, arena),
+                                     .record = record};
 
-        note(&changes->present, &step);
-        lq_steps_add(&changes->dependents, &step, changes->present.arena);
+        lq_map_keep(&changes->present, lq_step_id(&step, arena),
+                    state_of(&step, arena));
+        lq_steps_add(&changes->dependents, &step, arena);
     }
 }
 
@@ -448,7 +459,7 @@ void lq_changes_find(struct lq_changes *changes, const struct lq_steps *steps)
     for (size_t i = 0; i < changes->items.count; ++i) {
         const struct lq_change *const change = lq_change_at(changes, i);
 
-        if (!change->after) {
+        if (!change->after && !lq_str_equal(change->kind, "binding")) {
             lq_map_keep(&gone, change->name, change);
         }
     }

@@ -3,6 +3,7 @@
 #include "change/migrate/rename.h"
 #include "change/prune/vhost.h"
 #include "change/steps/deployed.h"
+#include "core/base/scratch.h"
 #include "core/model/removal.h"
 #include "core/routing/graph.h"
 
@@ -31,6 +32,7 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
     struct lq_migration_input input = {.plan = part, .live = about.live};
     struct lq_migration migration;
     struct lq_live migrated = *about.live;
+    struct lq_arena scratch = lq_scratch_of(arena); /* for the next two */
     struct lq_live deployed;
     struct lq_queue_graph former;
     struct lq_diags unheard;
@@ -45,13 +47,15 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
         status = lq_live_take_steps(&migrated, &migration.steps);
     }
     if (status == LQ_OK) {
+        migrated.arena = &scratch;
         status = lq_live_deployed(part, &migrated, &deployed);
+        deployed.arena = arena;
     }
     about.trusts_counts = has_figures && !about.predicts;
     about.predicts = !about.trusts_counts;
     if (status == LQ_OK) {
         keep_consumers(&migrated, &deployed);
-        status = lq_queue_graph_build(about.live, arena, &former);
+        status = lq_queue_graph_build(about.live, &scratch, &former);
     }
     about.former = &former;
     about.original = about.live;
@@ -64,6 +68,7 @@ struct lq_forecast lq_forecast_offline(struct lq_prune_case about,
     if (status == LQ_OK) {
         status = lq_prune_ended_policies(&about, &out.steps);
     }
+    lq_arena_free(&scratch);
     lq_arena_note(arena, status);
     out.passes = status == LQ_OK;
     /* a doubtful count keeps an object, which is retained or gets a warning */

@@ -14,9 +14,14 @@ static void hold_bindings(struct lq_steps_run *run, struct lq_vhost *vhost,
         lq_clone(arena, vhost->plan, sizeof(*plan));
     struct lq_binding_index bound = {lq_run_reading(run, vhost),
                                      {.arena = arena}};
-    struct lq_array rest = {.item_size = sizeof(struct lq_binding)};
+    struct lq_binding *const rest =
+        lq_alloc_array(arena, vhost->plan->binding_count, sizeof(*rest));
+    size_t count = 0;
 
-    for (size_t i = 0; plan && i < plan->binding_count; ++i) {
+    if (!plan || !rest) {
+        return;
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
         const struct lq_binding *const at = &plan->bindings[i];
 
         if (lq_map_get(unbound, lq_route_id(*at, vhost->name, arena)) &&
@@ -31,14 +36,12 @@ static void hold_bindings(struct lq_steps_run *run, struct lq_vhost *vhost,
                                            .takes_key = true},
                          arena);
         } else {
-            lq_array_add(&rest, at, arena);
+            rest[count++] = *at;
         }
     }
-    if (plan) {
-        plan->bindings = rest.items;
-        plan->binding_count = rest.count;
-        vhost->plan = plan;
-    }
+    plan->bindings = rest;
+    plan->binding_count = count;
+    vhost->plan = plan;
 }
 
 bool lq_run_hold_moved_keys(struct lq_steps_run *run)

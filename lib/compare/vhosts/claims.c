@@ -2,6 +2,7 @@
 
 #include "compare/vhosts/list_target.h"
 #include "core/base/hooks.h"
+#include "core/base/scratch.h"
 #include "core/base/text.h"
 
 /* How many objects of each action lq_claims_announce() names. */
@@ -25,7 +26,8 @@ static void add_claims(const struct lq_list_target *target,
 
     lq_forgotten_lines(target->vhost->all, live, &forgotten);
     for (size_t i = 0; i < lines->count; ++i) {
-        const char *const line = lq_array_pointer(lines, i);
+        const char *const line =
+            lq_strdup(live->arena, lq_array_pointer(lines, i));
         const bool is_record = lq_has_prefix(line, LQ_LINE_RECORD " ");
         struct lq_claim claim = {LQ_CLAIM_RELEASE, line,
                                  .vhost =
@@ -76,18 +78,26 @@ enum lq_status lq_claims_find(const struct lq_owner_job *job,
         const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
         const struct lq_live *const live =
             lq_owner_reading(job->survey, &pair->now);
-        struct lq_line_set seen = lq_line_set_new(arena);
+
+        if (!live || !pair->now.all->owner) {
+            continue;
+        }
+        struct lq_arena scratch = lq_scratch_of(arena); /* for `target` */
+        struct lq_live reading = *live;
+        struct lq_line_set seen = lq_line_set_new(&scratch);
         struct lq_list_target target = {job, &pair->now, .seen = &seen};
 
-        if (live && pair->now.all->owner &&
-            (status = lq_list_require(&target, live)) == LQ_OK) {
-            lq_list_decide(&target, live);
+        reading.arena = &scratch;
+        status = lq_list_require(&target, &reading);
+        if (status == LQ_OK) {
+            lq_list_decide(&target, &reading);
             /* a broker lists the parts in any order */
             lq_array_sort(&target.released.items, lq_compare_names);
             add_claims(&target, live, true, &records, out);
             add_claims(&target, live, false, &records, out);
             out->changes_lines |= target.added.count + target.dropped.count > 0;
         }
+        lq_arena_free(&scratch);
     }
     return lq_arena_status(arena, status);
 }
