@@ -373,8 +373,14 @@ static void set(struct document *document, const struct lq_key *key,
     } else {
         fault = store(document, key, text);
     }
+    const char *const ambiguity =
+        key->is_list
+            ? lq_list_ambiguity(text, &document->line, document->lines, arena)
+            : NULL;
     if (fault) {
         report(document, "%s", fault);
+    } else if (ambiguity) {
+        report(document, "'%s' %s", key->name, ambiguity);
     } else if (comment) {
         const struct lq_line tail = {.text = comment,
                                      .length = strlen(comment),

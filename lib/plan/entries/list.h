@@ -22,4 +22,11 @@ struct lq_slice lq_list_text(struct lq_slice rest);
  */
 const json_t *lq_list_read(const char *text, struct lq_arena *arena);
 
+/*
+ * Why the list `text` in `line` can be read in two ways, to follow its key in a
+ * message; or NULL. `later` has the lines after it.
+ */
+const char *lq_list_ambiguity(const char *text, const struct lq_line *line,
+                              struct lq_lines later, struct lq_arena *arena);
+
 #endif

@@ -10,7 +10,7 @@
 
 #define IDEOGRAPHIC_SPACE 0x3000U
 
-static bool has_quotes(const char *text)
+bool lq_has_quotes(const char *text)
 {
     static const char *const quotes[] = {"\"", "'", "`", "“", "”",
                                          "„",  "‘", "’", "«", "»"};
@@ -140,7 +140,7 @@ const char *lq_find_notation(const struct lq_key *key, const char *text,
     const char *const comment = was_quoted ? NULL : find_comment(text);
     const uint32_t invisible = find_invisible(text);
 
-    if (has_quotes(text)) {
+    if (lq_has_quotes(text)) {
         return ", quotes included; write one name, without them";
     }
     if (comment) {

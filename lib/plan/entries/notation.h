@@ -13,6 +13,9 @@ const char *lq_find_notation(const struct lq_key *key, const char *text,
                              bool was_quoted, const struct lq_entry *entry,
                              struct lq_arena *arena);
 
+/* Whether a text begins or ends with a quotation mark of any kind. */
+bool lq_has_quotes(const char *text);
+
 /* Whether a routing key looks like a pattern for a topic exchange. */
 bool lq_has_wildcard(const char *key);
 
