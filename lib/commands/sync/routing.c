@@ -3,6 +3,7 @@
 
 #include "broker/read/status.h"
 #include "change/apply/policy_guard.h"
+#include "change/loss/empty_keys.h"
 #include "change/loss/neighbours.h"
 #include "change/steps/deployed.h"
 #include "change/steps/routing.h"
@@ -112,6 +113,8 @@ static enum lq_status check_vhost(struct lq_steps_run *run,
                                               &after, run->diags);
     }
     if (run->migrate) {
+        run->refused |=
+            lq_refuse_empty_keys(vhost->all, before, &after, run->diags);
         lq_warn_shared_keys(vhost->plan, &after, accepting, run->diags);
         status = check_lint(run, vhost, before, after, errors);
     }

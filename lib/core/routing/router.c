@@ -72,6 +72,15 @@ static const char *string_of(const struct lq_live_argument *value)
     return value && value->type == LQ_LIVE_STRING ? value->text : NULL;
 }
 
+const char *lq_routing_type(const struct lq_live_exchange *exchange)
+{
+    if (lq_str_equal_or_null(exchange->type, "x-delayed-message")) {
+        return string_of(
+            lq_live_argument(&exchange->arguments, "x-delayed-type"));
+    }
+    return exchange->type;
+}
+
 static enum exchange_type type_of(const struct lq_live_exchange *exchange)
 {
     static const struct {
@@ -82,12 +91,8 @@ static enum exchange_type type_of(const struct lq_live_exchange *exchange)
                  {"fanout", FANOUT},
                  {"headers", HEADERS},
                  {"x-consistent-hash, x-modulus-hash, x-random", ONE_OF}};
-    const char *name = exchange->type;
+    const char *const name = lq_routing_type(exchange);
 
-    if (lq_str_equal_or_null(name, "x-delayed-message")) {
-        name =
-            string_of(lq_live_argument(&exchange->arguments, "x-delayed-type"));
-    }
     for (size_t i = 0; name && i < LQ_COUNT_OF(types); ++i) {
         if (lq_is_listed(types[i].names, name)) {
             return types[i].type;

@@ -49,6 +49,9 @@ enum lq_match lq_routing_reaches(struct lq_routing routing, const char *queue);
 /* The exchanges that the last route may pass, from 0; NULL after them. */
 const char *lq_router_passed(const struct lq_router *router, size_t index);
 
+/* An exchange's type; for a delayed exchange, the one by which it routes. */
+const char *lq_routing_type(const struct lq_live_exchange *exchange);
+
 /* Whether an exchange, which may be NULL, routes a message by one binding. */
 bool lq_exchange_picks_one(const struct lq_live_exchange *exchange);
 
