@@ -98,7 +98,7 @@ LQ070 | e("in"; "direct") | .exchanges[0].arguments = {"alternate-exchange": "no
 LQ071 | q("work"; to("work"))
 LQ072 | retry({})
 LQ073 | q("work") | p("^other$"; ttl)
-LQ074 | q("work") | e("in"; "direct") | b("in"; "work"; "order.*")
+LQ074 | q("work") | e("in"; "fanout") | b("in"; "work"; "order.*")
 LQ075 lily.toml | q("wait"; ttl + to("lily"))
 END
 

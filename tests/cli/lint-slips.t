@@ -37,6 +37,10 @@ words='def route: .policies[0]; def delay: .policies[1]; def keep: .policies[2];
     def pair(name; key; dead; keys): queue(name; to("retry"; key)) | queue(dead; keys) |
         .bindings += [bind("retry"; name; dead)];
     def back(name): to(""; name) + {"x-message-ttl": 100};
+    def twin(key): queue("work.delay"; back("work")) | .bindings += [bind("retry"; key; "work.delay")];
+    def published(type; a; b): .exchanges += [.exchanges[1] + {name: "later", type: type}] |
+        queue("work.retry.a"; back("work")) | queue("work.retry.b"; back("work")) |
+        .bindings += [bind("later"; ""; "work.retry.a") + a, bind("later"; ""; "work.retry.b") + b];
     def neutral: walk(if type == "string" then gsub("work.wait"; "yard") else . end);'
 
 # findings FILE: each finding as the first letter of its severity and its number, as in "e47".
@@ -148,7 +152,7 @@ w70 keep.definition."alternate-exchange" = "gone"
 w70 .exchanges[0].arguments."alternate-exchange" = "gone"
 w70 del(.bindings[2])
 w70 .exchanges[2].type = "direct"
-w70 .exchanges[2].type = "direct" | .bindings[2].routing_key = "#"
+e44,w70 .exchanges[2].type = "direct" | .bindings[2].routing_key = "#"
 w70 .exchanges[2].type = "topic" | .bindings[2].routing_key = "order.paid"
 n70 .exchanges[2].type = "topic" | .bindings[2].routing_key = "invoice.*"
 n70 del(.bindings, route, delay)
@@ -189,9 +193,27 @@ n73,w59 other("events"; 1)
 e59,n72 other("wait"; 1)
 e59,w72 add("wait"; 1; delay.definition | del(."message-ttl"))
 e47,n57 del(route.definition."dead-letter-exchange")
+# LQ044: keys that cannot match, unless the dead letters have that very key.
+e44 .exchanges[0].type = "direct"
+e44 .bindings[0].routing_key = "order*"
+e44 .bindings += [bind("events"; "order.**"; "rest") + {destination_type: "exchange"}]
+- .bindings[1].routing_key = "wait.*" | route.definition."dead-letter-routing-key" = "wait.*"
+- .bindings[1].routing_key = "#" | route.definition."dead-letter-routing-key" = "#" | as_arguments
+e44 .bindings[0, 1].routing_key = "#" | route.definition."dead-letter-routing-key" = "#" | .exchanges[0].type = "direct"
+e47 .bindings[1].routing_key = "#"
+# LQ061: two delay queues get one retry.
+w61 twin("wait")
+w61 twin("wait") | .exchanges[1].type = "topic"
+w61 twin("#") | .exchanges[1].type = "topic"
+w61 twin("") | .exchanges[1].type = "fanout" | .bindings[1].routing_key = ""
+w61 twin("*.eu") | .exchanges[1].type = "topic" | .bindings[1].routing_key = "wait.*" | route.definition."dead-letter-routing-key" = "wait.eu"
+w61,w61 published("topic"; {routing_key: "job.*"}; {routing_key: "job.*"})
+w61,w61 published("fanout"; {}; {})
+w61,w61 published("headers"; {arguments: {delay: 5}}; {arguments: {delay: 5}})
+- published("headers"; {arguments: {delay: 5}}; {arguments: {delay: 60}})
+- twin("longer") | .exchanges[1].type = "topic"
 # LQ074: published messages.
 n74 del(.bindings[0])
-n74 .exchanges[0].type = "direct"
 n74 .exchanges[0].type = "fanout"
 n74 .bindings[0] += {destination: "retry", destination_type: "exchange"}
 END

@@ -74,6 +74,8 @@ done <<'END'
 #.a,#, b.# ; comment, c|["#.a","#","b.#"]
 a,|["a"]
 ""|[""]
+"a", "b",|["a","b"]
+["a,b"]|["a,b"]
 "", "a b", "c,d" ; "comment"|["","a b","c,d"]
 "a ;b", "\" ;", "$SYS.#"|["a ;b","\" ;","$SYS.#"]
 ["a", "\u00e9"]|["a","é"]
@@ -96,13 +98,46 @@ refuses() {
     like "$status$out $err" "^2 lilyq.ini:$1.*"$'\nlilyq: 1 problem' "refused: $1"
 }
 
-for value in '' 'a b' 'a # comment' 'a,,b' 'a, ""' "'a'" '"a' '[]' "\${env:KEYS}"; do
+for value in '' 'a b' 'a # comment' 'a,,b' 'a, ""' "'a'" '"a' '[]' '“a, b”' "\${env:KEYS}"; do
     refuses "3: .bindings:mail. 'routing_keys' must be keys between commas" \
         "${events[@]:0:2}" "routing_keys = $value"
 done
 for value in '[1]' '"a\u0000"' "\"$(printf %0256d 0)\""; do
     refuses "3: .* strings of at most 255 bytes" "${events[@]:0:2}" "routing_keys = $value"
 done
+for value in '"a.*, #.b"' '"a,b",' '"a, b" ; comment'; do
+    refuses "3: .* 'routing_keys' has one pair of quotes" "${events[@]:0:2}" "routing_keys = $value"
+done
+for key in retire forget; do
+    refuses "2: .broker. '$key' has one pair of quotes" '[broker]' "$key = \"old, older\""
+    refuses "2: .broker. '$key' must be names" '[broker]' "$key = “old, older”"
+done
+# the list, the lines after it, and the line that reads as a pattern; 0: none does
+while IFS='|' read -r value later line; do
+    lines=("${events[@]:0:2}" "routing_keys = $value" "$(printf %b "$later")")
+    if ((line > 0)); then
+        refuses "3: .* must be on one line, but line $line reads as" "${lines[@]}"
+    else
+        write "${lines[@]}"
+        is "$(further)" '[["events","a"]]' "'$later' is a comment after '$value'"
+    fi
+done <<'END'
+a,|    #.refund|4
+a|#.refund, b.*|4
+"a",|\t#.refund ; comment|4
+a,|  #.* # comment|4
+a,|  ; refunds\n\n  #.refund|6
+a,|  #|4
+a|  #, b|4
+a,|\n|0
+a,|# the next entry|0
+a,|#b,|0
+a,|;#.refund|0
+a,|\n#\n# a title\n#|0
+a|#\n# a title\n#|0
+a|#.........|0
+a|#. first step|0
+END
 refuses "1: .* no entry is named 'mial'; did you mean 'mail'" '[bindings:mial]' "${events[@]:1}"
 refuses "1: .* only a main queue can be bound" '[bindings:mail.dlq.v2]' "${events[@]:1}"
 refuses "1: .* name that file too" '[bindings:elsewhere]' "${events[@]:1}"
@@ -160,13 +195,22 @@ for exchange in office amq.direct; do
         "so does a pattern on $exchange"
 done
 is "$(gate "${events[@]}")" '0 ' 'the type of an exchange that is not declared is unknown'
-is "$(gate "${events[@]:0:2}" 'routing_keys = "a, b"')" '3 LQ044:3' 'a list in one pair of quotes fails'
+is "$(gate "${events[@]:0:2}" 'routing_keys = "a, b", "c"')" '3 LQ044:3' 'a list as one of the keys fails'
+for key in 'order*' 'refund.**' '*order.paid' 'a.b*c' 'order#' '#order' 'a.##'; do
+    is "$(gate "${own[@]}" "${events[@]:0:2}" "routing_keys = a.*, $key")" '3 LQ044:5' \
+        "the wildcard in '$key' is no word, and fails on a topic exchange"
+done
+is "$(gate '[bindings:mail]' 'exchange_name = amq.topic' 'routing_keys = a*')" '3 LQ044:3' \
+    'also on amq.topic'
+is "$(gate "${own[@]}" "${events[@]:0:2}" 'routing_keys = *, *.#.*, room#4, jobs.c#')" '0 ' \
+    "whole words pass, and so do names with '#'"
 is "$(gate '[bindings:mail]' "exchange_name = \${NAME}" "${events[2]}")" '3 LQ044:2' 'as does a template'
 comment='; lilyq:ignore LQ044 publishers send these very keys'
 is "$(gate "${direct[@]}" "$comment" "${events[@]}")" '0 ' 'a comment at the header accepts a finding'
 is "$(gate "${direct[@]}" "${events[@]:0:2}" "$comment" "${events[2]}")" '0 ' 'or at a key'
 is "$(gate "${direct[@]}" "${events[@]}" "$comment" "${billing[@]}")" '3 LQ044:5 LQ044:5 LQ032:6' \
     'but not at another section'
+is "$(gate "$comment" "${events[@]}")" '0 ' "a comment may be meant for the type that a broker shows"
 options=(--ignore LQ044:mail)
 is "$(gate "${direct[@]}" "${events[@]}")" '0 ' "'--ignore' accepts it for the entry"
 options=()
@@ -181,6 +225,25 @@ like "$status $out" '^3 .*LQ036.*copy of each retry' 'also on a broker that lack
 write "${direct[@]}" "${events[@]}" '[exchange:idle]' 'type = topic'
 run "$lilyq" lint --definitions export.txt
 like "$status $out" "^3 .*LQ044.*LQ074 .exchange:idle" 'as are the findings about the sections'
+
+# the type of another team's exchange, the keys, and what lint and diff say of them
+while read -r type keys expected; do
+    jq --arg type "$type" '.exchanges += [{name: "events", type: $type, durable: true,
+        arguments: {"x-delayed-type": "direct"}}]' export.txt >typed.txt
+    write "${events[@]:0:2}" "routing_keys = $keys"
+    run "$lilyq" lint --definitions typed.txt --ignore LQ001
+    found=$(grep -oE 'LQ0[47]4' "$out_file" | head -1)
+    run "$lilyq" diff --definitions typed.txt
+    is "lint:$found,diff:$(grep -o LQ044 "$err_file")" "$expected" "'$keys' on their $type exchange"
+done <<'END'
+direct a.* lint:LQ044,diff:LQ044
+direct a.b lint:,diff:
+topic a.* lint:,diff:
+topic a* lint:LQ044,diff:LQ044
+x-delayed-message # lint:LQ044,diff:LQ044
+fanout a.* lint:LQ074,diff:
+fanout # lint:,diff:
+END
 
 # --- advice --------------------------------------------------------------------
 

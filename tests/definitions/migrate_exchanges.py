@@ -106,14 +106,15 @@ def needs_the_flag(test):
     assert "to 'theirs'" in result.stderr and "to 'audit'" not in result.stderr, result
 
 
-def warns_that_wildcards_stop_matching(test):
+def refuses_to_end_wildcards(test):
     def document(kind):
         return definitions(queue("jobs"), bindings=[binding("shop", "jobs", "order.*")],
                            exchanges=[{"name": "shop", "type": kind, "durable": True}])
 
     run(test, document("topic"), "apply")
-    review = run(test, document("direct"), "sync", "-n", "--publishers-stopped", status=3).stdout
-    assert "no wildcards, so key 'order.*'" in review, review
+    refused(test, document("direct"), STOPPED, text="is direct, and has no wildcards")
+    review = run(test, document("direct"), "sync", "-n", STOPPED, "--ignore", "LQ044:jobs",
+                 status=3).stdout
     assert "keep the publishers" not in " ".join(review.split()), review
 
 
@@ -398,7 +399,7 @@ CASES = [
         ({"durable": False}, {"auto_delete": True}),
         ({}, {"arguments": {"alternate-exchange": "audit"}}))),
     (needs_the_flag,),
-    (warns_that_wildcards_stop_matching,),
+    (refuses_to_end_wildcards,),
     (leaves_an_extra_argument_to_sync,),
     (keeps_a_route_for_dead_letters,),
     (holds_to_the_reviewed_type,),

@@ -1,6 +1,7 @@
 #include "change/apply/lint_guard.h"
 
 #include "change/apply/policy_guard.h"
+#include "compare/lint/binding_keys.h"
 #include "core/policy/transition.h"
 #include "core/state/planned.h"
 
@@ -117,6 +118,8 @@ enum lq_status lq_lint_guard_apply(struct lq_introduced *found,
     if (changes && lq_live_as_planned(&writes, live, arena, &state) != LQ_OK) {
         return LQ_NOMEM;
     }
+    /* `writes` has another team's exchange only if the broker lacks it */
+    lq_set_external_types(&state, &writes, NULL);
     for (const struct lq_record_step *step =
              lq_map_get(&records->pending, live->vhost);
          step; step = step->next) {

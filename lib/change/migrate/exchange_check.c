@@ -108,19 +108,6 @@ static void check_bindings(const struct exchange_checker *checker,
                        "%s is not in the file, and will match other messages "
                        "under the type '%s'",
                        binding, checker->type);
-        } else if (matches_differently(checker, at) &&
-                   lq_str_equal(checker->change->former_type, "topic") &&
-                   lq_str_equal(checker->type, "direct")) {
-            static const char effect[] =
-                " will match only itself: other messages may be lost";
-            const char *const lead = lq_format(
-                arena, "direct exchange '%s' has no wildcards, so key ",
-                checker->name);
-
-            lq_warning(checker->session->diags, NULL, "%s'%s'%s", lead,
-                       at->routing_key, effect);
-            lq_warning_about(checker->session->diags, LQ_HARM_LOSS, lead,
-                             at->routing_key, effect);
         }
     }
 }

@@ -16,6 +16,7 @@
 #include "compare/findings/listed.h"
 #include "compare/findings/reported.h"
 #include "compare/findings/unfinished.h"
+#include "compare/lint/binding_keys.h"
 #include "compare/lint/lint.h"
 #include "compare/vhosts/owner.h"
 #include "core/base/text.h"
@@ -510,6 +511,11 @@ static enum lq_status compare_vhost(struct vhost_diff *job,
     lq_warn_unplanned_temporaries(job->vhost->plan, &job->live, job->diags);
     if (status == LQ_OK && job->live.arena) {
         lq_warn_external_drift(job->vhost->plan, &job->live, job->diags);
+    }
+    /* a sync has linted the broker itself */
+    if (status == LQ_OK && job->live.arena && !request->survey) {
+        lq_warn_misfit_keys(request->wanted, job->vhost->plan, &job->live,
+                            job->diags);
     }
     if (status == LQ_OK && !request->source->policies && !request->survey) {
         lq_warn_unprotected(job->vhost->plan,

@@ -1,3 +1,4 @@
+#include "compare/lint/binding_keys.h"
 #include "compare/lint/literal.h"
 #include "compare/lint/run.h"
 #include "core/base/arena.h"
@@ -124,14 +125,20 @@ const char *lq_ignores_reason(struct lq_ignores *ignores,
     return nearest;
 }
 
+const char *lq_ignores_reason_at(struct lq_ignores *ignores,
+                                 const struct lq_place *place,
+                                 enum lq_lint_code code)
+{
+    return lq_ignores_reason(ignores, &(struct lq_entry){.place = *place},
+                             LQ_FIELD_COUNT, code);
+}
+
 const char *lq_finding_ignored(struct lq_ignores *ignores,
                                const struct lq_lint_finding *finding)
 {
     if (finding->section) {
-        /* comments are looked up by the place of an entry */
-        return lq_ignores_reason(
-            ignores, &(struct lq_entry){.place = finding->section->place},
-            LQ_FIELD_COUNT, finding->code);
+        return lq_ignores_reason_at(ignores, &finding->section->place,
+                                    finding->code);
     }
     return finding->logical
                ? lq_ignores_reason(ignores, finding->logical->entry,
@@ -180,6 +187,18 @@ void lq_lint_ignores(struct lq_lint_run *run)
         if (!lq_lint_refuses_retries(logical)) {
             (void)lq_ignores_reason(&ignores, logical->entry, LQ_QUEUE_TYPE,
                                     LQ_LINT_LOSS_FULL_MAIN);
+        }
+    }
+    /* only a broker shows whether a key fits another team's exchange */
+    for (size_t i = 0; i < settings->sections.count; ++i) {
+        const struct lq_route_section *const section =
+            lq_array_at(&settings->sections, i);
+
+        for (size_t k = 0; k < section->keys.count; ++k) {
+            if (lq_key_may_misfit(lq_array_pointer(&section->keys, k))) {
+                (void)lq_ignores_reason_at(&ignores, &section->place,
+                                           LQ_LINT_NAME_AS_WRITTEN);
+            }
         }
     }
     /* a comment is used too if it keeps a warning about [broker] away */

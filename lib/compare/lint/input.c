@@ -5,6 +5,7 @@
 #include "compare/findings/neighbours.h"
 #include "compare/findings/shadow.h"
 #include "compare/findings/unfinished.h"
+#include "compare/lint/binding_keys.h"
 #include "compare/lint/sections.h"
 #include "compare/lint/ties.h"
 #include "compare/lint/vhost.h"
@@ -28,6 +29,9 @@ struct lint_input {
     struct lq_array general;   /* those that name no vhost */
     struct lq_array of_sections; /* for lint_entries(): lint/sections.h */
     const struct lq_live *state; /* `before` or `after` of the request */
+    /* For the files alone: shows the types of other teams' exchanges; or NULL
+     */
+    const struct lq_live *broker;
 };
 
 /* Reads the source, which must show a broker as a whole. */
@@ -114,7 +118,7 @@ static struct lq_lint_settings settings_of(const struct lint_input *input,
         .chosen = mark_chosen(vhost, input->arena),
         .only_errors = input->request->only_errors,
         .accepted = input->accepted,
-        .has_sections = config->route_sections.count > 0,
+        .sections = config->route_sections,
         .of_sections = input->of_sections,
         .misplaced_entries = config->misplaced_entries};
 }
@@ -220,54 +224,6 @@ static enum lq_status lint_entries_on(const struct lint_input *input,
                               .only_errors = input->request->only_errors,
                               .arena = input->arena},
         out);
-}
-
-/*
- * Lints entries alone. Their policies count as set on the source, or, without
- * one, on a broker that has no others.
- */
-static enum lq_status lint_entries(const struct lint_input *input,
-                                   const struct lq_vhost *vhost,
-                                   struct lq_lint_report *out)
-{
-    const struct lilyq_lint_options *const options = input->request->options;
-    struct lq_lint_settings settings = settings_of(input, vhost);
-    const struct lq_own_policies *own = NULL;
-    struct lq_live live;
-    enum lq_status status = LQ_OK;
-
-    if (input->state) {
-        return lint_entries_on(input, vhost, input->state, out);
-    }
-    lq_live_init(&live, NULL, input->arena);
-    if (options->source) {
-        status = read_live(input->request, &live);
-    }
-    if (status == LQ_OK && options->source) {
-        lq_live_add_sections(&live, vhost->all);
-    }
-    /* by themselves, these policies cause no error */
-    if (status == LQ_OK && (options->source || !settings.only_errors)) {
-        status = lq_own_policies_at(vhost->entries,
-                                    live.version ? live.version
-                                                 : options->broker_version,
-                                    options->policies, input->diags, &own);
-    }
-    if (status == LQ_OK && own) {
-        const struct lq_live before = live;
-
-        status = lq_policy_future_live(&before, own, input->arena, &live);
-    }
-    if (status != LQ_OK) {
-        return status;
-    }
-    if (!options->source) {
-        settings.live = own ? &live : NULL;
-        return lq_lint(vhost->entries, &settings, input->arena, out);
-    }
-    warn_unseen(input->diags, &live);
-    lq_warn_unfinished(lq_v2_part(vhost->plan), &live, input->diags);
-    return lint_entries_on(input, vhost, &live, out);
 }
 
 /* Whether definitions add a queue or a binding to those of the entries. */
@@ -401,17 +357,7 @@ static enum lq_status read_input(const struct lint_input *input,
 
         out->source = first->place.file;
     }
-    /* Of an exchange that a file only binds to, the type is not known. */
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        const struct lq_exchange *const exchange = &plan->exchanges[i];
-        struct lq_live_exchange *const item =
-            lq_map_get(&out->exchange_index, exchange->name);
-
-        if (item && !exchange->logical && exchange->ownership == LQ_EXTERNAL &&
-            !lq_predeclared_type(exchange->name)) {
-            item->type = "unknown";
-        }
-    }
+    lq_set_external_types(out, plan, input->broker);
     return lq_arena_status(input->arena, status);
 }
 
@@ -631,15 +577,15 @@ static enum lq_status lint_vhosts(struct lint_input *input,
 }
 
 /*
- * Sets `of_sections`. A source does not have the places of the sections, so
- * their findings come from a lint of the files alone.
+ * Sets `of_sections`. A `broker`, which may be NULL, does not have the places
+ * of the sections, so their findings come from a lint of the files alone.
  */
-static enum lq_status find_in_sections(struct lint_input *input)
+static enum lq_status find_in_sections(struct lint_input *input,
+                                       const struct lq_live *broker)
 {
     const struct lq_wanted *const wanted = input->request->wanted;
 
-    if (!(input->request->options->source || input->request->after) ||
-        !wanted->first.all->only_sections) {
+    if (!broker || !wanted->first.all->only_sections) {
         input->of_sections =
             lq_section_findings(&wanted->config->route_sections,
                                 wanted->first.all, NULL, input->arena);
@@ -654,6 +600,7 @@ static enum lq_status find_in_sections(struct lint_input *input)
     offline.request = &request;
     offline.accepted.count = 0;
     offline.state = NULL;
+    offline.broker = broker;
     const enum lq_status status =
         lint_queues(&offline, &wanted->first, &report);
 
@@ -668,6 +615,58 @@ static enum lq_status find_in_sections(struct lint_input *input)
         }
     }
     return status;
+}
+
+/*
+ * Lints entries alone. Their policies count as set on the source, or, without
+ * one, on a broker that has no others.
+ */
+static enum lq_status lint_entries(struct lint_input *input,
+                                   const struct lq_vhost *vhost,
+                                   struct lq_lint_report *out)
+{
+    const struct lilyq_lint_options *const options = input->request->options;
+    const struct lq_own_policies *own = NULL;
+    struct lq_live live;
+    enum lq_status status = LQ_OK;
+
+    lq_live_init(&live, NULL, input->arena);
+    if (options->source) {
+        status = read_live(input->request, &live);
+    }
+    if (status == LQ_OK) {
+        status = find_in_sections(
+            input, options->source ? &live : input->request->after);
+    }
+    if (status == LQ_OK && input->state) {
+        return lint_entries_on(input, vhost, input->state, out);
+    }
+    struct lq_lint_settings settings = settings_of(input, vhost);
+    if (status == LQ_OK && options->source) {
+        lq_live_add_sections(&live, vhost->all);
+    }
+    /* by themselves, these policies cause no error */
+    if (status == LQ_OK && (options->source || !settings.only_errors)) {
+        status = lq_own_policies_at(vhost->entries,
+                                    live.version ? live.version
+                                                 : options->broker_version,
+                                    options->policies, input->diags, &own);
+    }
+    if (status == LQ_OK && own) {
+        const struct lq_live before = live;
+
+        status = lq_policy_future_live(&before, own, input->arena, &live);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (!options->source) {
+        settings.live = own ? &live : NULL;
+        return lq_lint(vhost->entries, &settings, input->arena, out);
+    }
+    warn_unseen(input->diags, &live);
+    lq_warn_unfinished(lq_v2_part(vhost->plan), &live, input->diags);
+    return lint_entries_on(input, vhost, &live, out);
 }
 
 enum lq_status lq_lint_input(const struct lq_lint_request *request,
@@ -708,10 +707,7 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
         return lint_queues(&input, NULL, out);
     }
     if (!has_files) {
-        status = find_in_sections(&input);
-        if (status == LQ_OK) {
-            status = lint_entries(&input, first, out);
-        }
+        status = lint_entries(&input, first, out);
         if (status == LQ_OK && !request->only_errors) {
             lq_lint_add_unused(&input.accepted, NULL, input.arena, out);
         }
@@ -759,6 +755,5 @@ enum lq_status lq_lint_errors(const struct lq_lint_request *request,
         read_warnings(&input);
         return lint_queues(&input, vhost, out);
     }
-    status = find_in_sections(&input);
-    return status == LQ_OK ? lint_entries(&input, vhost, out) : status;
+    return lint_entries(&input, vhost, out);
 }

@@ -6,12 +6,16 @@
  * 2. A lint of the files on the present broker finds it, and the run declares
  *    nothing that this finding is about.
  * 3. It is about the spelling of a name or key that the broker has.
+ * 4. It is about a binding that the broker has, with a key that does not fit
+ *    the present type of its exchange either.
  */
 #include "compare/lint/introduced.h"
 
+#include "compare/lint/binding_keys.h"
 #include "compare/lint/input.h"
 #include "core/base/shell.h"
 #include "core/model/names.h"
+#include "core/state/planned.h"
 
 /* So many errors of each kind are printed. */
 #define SHOWN_MAX 10
@@ -26,6 +30,8 @@ struct present_errors {
     bool shares_key;        /* some queues share their retries */
     struct lq_map migrated; /* set of the entries and queues with a temporary
                                queue, whose bindings prove nothing */
+    struct lq_binding_index bindings; /* of `live` */
+    struct lq_key_judge judge;        /* likewise */
 };
 
 /* Is equal for findings with one code about one entry, queue or text. */
@@ -156,7 +162,18 @@ static const char *former_name(const struct lq_live *after, const char *name)
     return queue && queue->old_name ? queue->old_name : name;
 }
 
-static bool is_present(const struct present_errors *present,
+/* Whether a binding is there, and its key does not fit, before the run. */
+static bool has_misfit(struct present_errors *present,
+                       const struct lq_live *after, struct lq_binding binding)
+{
+    if (!binding.to_exchange) {
+        binding.destination = former_name(after, binding.destination);
+    }
+    return lq_binding_index_has(&present->bindings, &binding) != LQ_LIVE_NO &&
+           lq_key_misfit(&present->judge, binding.source, binding.routing_key);
+}
+
+static bool is_present(struct present_errors *present,
                        const struct lq_live *after,
                        const struct lq_lint_finding *finding)
 {
@@ -174,6 +191,9 @@ static bool is_present(const struct present_errors *present,
     if (finding->code == LQ_LINT_SHARED_ROUTING_KEY && !finding->other &&
         name != subject_of(finding) && present->shares_key) {
         return true;
+    }
+    if (finding->binding) {
+        return has_misfit(present, after, *finding->binding);
     }
     if (finding->literal) {
         return has_literal(live, name, finding->literal);
@@ -216,7 +236,8 @@ static void report(struct lq_introduced *found,
     found->advice = finding->advice;
     found->has_code[finding->code] = true;
 
-    const char *const name = finding->group;
+    const char *const name =
+        finding->group ? finding->group : finding->external;
     const char *const value =
         lq_shell_quoted(arena, name && lq_str_equal(name, lq_shown(arena, name))
                                    ? lq_format(arena, "%s:%s", code, name)
@@ -238,7 +259,9 @@ enum lq_status lq_introduced_find(struct lq_introduced *found,
     struct present_errors present = {.live = before,
                                      .ids.arena = arena,
                                      .declared.arena = arena,
-                                     .migrated.arena = arena};
+                                     .migrated.arena = arena,
+                                     .bindings = {before, {.arena = arena}},
+                                     .judge.live = before};
     const char *const known =
         after ? "the broker has this error already"
               : "the broker has these queues already, and only the management "

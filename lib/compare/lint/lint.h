@@ -180,7 +180,7 @@ struct lq_lint_settings {
     struct lq_array accepted; /* struct lq_accepted */
     /* struct lq_lint_finding: what lint/vhost.h finds in the entries' queues */
     struct lq_array shared;
-    bool has_sections; /* the input has [exchange:NAME] or [bindings:NAME] */
+    struct lq_array sections;    /* struct lq_route_section, of the input */
     struct lq_array of_sections; /* the result of lq_section_findings() */
     struct lq_array misplaced_entries; /* as in struct lq_config */
 };
@@ -202,8 +202,10 @@ struct lq_lint_finding {
     const char *reason;        /* why it is ignored; NULL: it counts */
     size_t order;              /* its number in the order of finding */
     const char *vhost;         /* in a report on several; or NULL */
-    const char *external; /* the undefined object that LQ065 names; or NULL */
+    const char *external;      /* without `queue`: what '--ignore' may name */
     const char *literal;  /* the name or key that LQ044 is about; or NULL */
+    /* The binding whose key does not fit its exchange's type; or NULL. */
+    const struct lq_binding *binding;
     /* The section that it is about, whose comments may accept it; or NULL. */
     const struct lq_route_section *section;
 };
@@ -274,6 +276,11 @@ const char *lq_ignores_reason(struct lq_ignores *ignores,
                               const struct lq_entry *entry,
                               enum lq_entry_field field,
                               enum lq_lint_code code);
+
+/* The same for the header of a section at `place`. */
+const char *lq_ignores_reason_at(struct lq_ignores *ignores,
+                                 const struct lq_place *place,
+                                 enum lq_lint_code code);
 
 /* The same for a finding about an entry or a section. */
 const char *lq_finding_ignored(struct lq_ignores *ignores,

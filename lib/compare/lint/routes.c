@@ -214,7 +214,7 @@ void lq_lint_bindings(struct lq_lint_run *run)
                 lq_shown(run->arena, finding->name),
                 lq_shown(run->arena, finding->binding->source),
                 lq_shown(run->arena, finding->binding->routing_key),
-                (live && !live->source) || run->settings->has_sections
+                (live && !live->source) || run->settings->sections.count > 0
                     ? "part of the entry"
                     : "planned",
                 effect);

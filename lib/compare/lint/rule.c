@@ -309,8 +309,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "a name or key has a list, a wildcard, a template, an invisible "
             "character, quotes or a comment: the broker gets it as it is",
             "write one exact name; further keys and patterns belong in "
-            "[bindings:NAME]",
-            ONLY_ENTRIES("JSON quotes each name, and plan warns of templates")),
+            "[bindings:NAME]"),
     [LQ_LINT_QUORUM_NAME_TOO_LONG] =
         ROW("LQ045", "quorum-name-too-long", WARNING, ALWAYS,
             "the names of a quorum queue and its virtual host exceed 254 bytes "

@@ -1,12 +1,15 @@
 #include "compare/lint/sections.h"
 
+#include "compare/lint/binding_keys.h"
 #include "core/base/text.h"
+#include "core/routing/graph.h"
+#include "core/state/planned.h"
 #include "plan/entries/notation.h"
 
 struct section_lint {
     struct lq_arena *arena;
-    struct lq_map entries;    /* struct lq_logical, by name */
-    struct lq_map direct;     /* the set of the exchanges known to be direct */
+    struct lq_map entries; /* struct lq_logical, by name */
+    struct lq_key_judge judge;
     struct lq_array findings; /* struct lq_lint_finding */
 };
 
@@ -28,46 +31,59 @@ static void add(struct section_lint *lint,
     lq_array_add(&lint->findings, &finding, lint->arena);
 }
 
-/* Adds LQ044 for `name`, between `subject` and `why`; none without `why`. */
+/* LQ044 for `name`, between `subject` and `why`. */
+static struct lq_lint_finding literal_of(const struct section_lint *lint,
+                                         const struct lq_route_section *section,
+                                         unsigned line, const char *subject,
+                                         const char *name, const char *why)
+{
+    return (struct lq_lint_finding){
+        .code = LQ_LINT_NAME_AS_WRITTEN,
+        .severity = lq_lint_rule(LQ_LINT_NAME_AS_WRITTEN)->severity,
+        .place = {.file = section->place.file, .line = line},
+        .text = lq_format(lint->arena, "%s '%s'%s", subject,
+                          lq_shown(lint->arena, name), why),
+        .literal = name,
+        .advice = "write the name or key as the broker is to get it"};
+}
+
+/* Adds literal_of(); nothing without `why`. */
 static void add_literal(struct section_lint *lint,
                         const struct lq_route_section *section, unsigned line,
                         const char *subject, const char *name, const char *why)
 {
-    const struct lq_lint_rule *const rule =
-        lq_lint_rule(LQ_LINT_NAME_AS_WRITTEN);
-
     if (why) {
-        add(lint, section,
-            (struct lq_lint_finding){
-                .code = LQ_LINT_NAME_AS_WRITTEN,
-                .severity = rule->severity,
-                .place = {.file = section->place.file, .line = line},
-                .text = lq_format(lint->arena, "%s '%s'%s", subject,
-                                  lq_shown(lint->arena, name), why),
-                .literal = name,
-                .advice = "write the name or key as the broker is to get it"});
+        add(lint, section, literal_of(lint, section, line, subject, name, why));
     }
 }
 
 static void check_keys(struct section_lint *lint,
                        const struct lq_route_section *section)
 {
+    static const char subject[] = "'routing_keys' has";
     struct lq_arena *const arena = lint->arena;
-    const bool is_direct = lq_map_get(&lint->direct, section->exchange_name);
+    const unsigned line = section->lines[LQ_ROUTE_KEY_routing_keys];
 
     for (size_t i = 0; i < section->keys.count; ++i) {
         const char *const key = lq_array_pointer(&section->keys, i);
-        const char *why = lq_find_notation(
+        const char *const notation = lq_find_notation(
             lq_route_key_of(LQ_ROUTE_KEY_routing_keys), key, true, NULL, arena);
+        const char *const misfit =
+            lq_key_misfit(&lint->judge, section->exchange_name, key);
 
-        if (!why && is_direct && lq_has_wildcard(key)) {
-            why = lq_format(arena,
-                            ": exchange '%s' is direct, and has no wildcards; "
-                            "write exact keys, or bind to a topic exchange",
-                            lq_shown(arena, section->exchange_name));
+        add_literal(lint, section, line, subject, key, notation);
+        if (misfit && !notation) {
+            const struct lq_binding binding = {.source = section->exchange_name,
+                                               .destination = section->name,
+                                               .routing_key = key};
+            struct lq_lint_finding finding =
+                literal_of(lint, section, line, subject, key,
+                           lq_format(arena, ": %s", misfit));
+
+            finding.binding = lq_clone(arena, &binding, sizeof(binding));
+            finding.advice = LQ_MISFIT_ADVICE;
+            add(lint, section, finding);
         }
-        add_literal(lint, section, section->lines[LQ_ROUTE_KEY_routing_keys],
-                    "'routing_keys' has", key, why);
     }
 }
 
@@ -125,9 +141,11 @@ struct lq_array lq_section_findings(const struct lq_array *sections,
 {
     struct section_lint lint = {.arena = arena,
                                 .entries.arena = arena,
-                                .direct.arena = arena,
                                 .findings.item_size =
                                     sizeof(struct lq_lint_finding)};
+    const struct lq_topology exchanges = {
+        .exchanges = plan->exchanges, .exchange_count = plan->exchange_count};
+    struct lq_live files;
 
     if (sections->count == 0) {
         return lint.findings;
@@ -136,16 +154,11 @@ struct lq_array lq_section_findings(const struct lq_array *sections,
         lq_map_keep(&lint.entries, plan->logicals[i].entry->name,
                     &plan->logicals[i]);
     }
-    lq_map_keep(&lint.direct, "amq.direct", plan);
-    for (size_t i = 0; i < plan->exchange_count; ++i) {
-        const struct lq_exchange *const at = &plan->exchanges[i];
-
-        /* the type of an exchange that the files only bind to is not known */
-        if ((at->logical || at->ownership != LQ_EXTERNAL) &&
-            lq_str_equal(lq_exchange_type(at), "direct")) {
-            lq_map_keep(&lint.direct, at->name, at);
-        }
+    if (!graph) {
+        lq_arena_note(arena, lq_live_of(&exchanges, arena, &files));
+        lq_set_external_types(&files, plan, NULL);
     }
+    lint.judge.live = graph ? graph->graph->live : &files;
     for (size_t i = 0; i < sections->count; ++i) {
         check_names(&lint, lq_array_at(sections, i));
     }

@@ -8,8 +8,8 @@
  * Returns the struct lq_lint_finding about `sections` (struct
  * lq_route_section), which are part of `plan`: LQ044 for their names and keys,
  * and the findings of `graph` at their headers. The latter are taken out of
- * `graph`, which may be NULL. Each finding has its `section`, and the entry of
- * a [bindings:NAME].
+ * `graph`, which also gives the types of the exchanges, and may be NULL. Each
+ * finding has its `section`, and the entry of a [bindings:NAME].
  */
 struct lq_array lq_section_findings(const struct lq_array *sections,
                                     const struct lq_topology *plan,

@@ -367,8 +367,10 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
         check_queue(lint, &graph->nodes[i]);
     }
     check_shared_keys(lint);
+    lq_vhost_check_keys(lint);
     lq_vhost_check_policies(lint);
     if (!lint->only_errors) {
+        lq_vhost_check_twins(lint);
         lq_vhost_check_intent(lint);
         lq_vhost_check_alternates(lint);
         lq_vhost_check_lily_routes(lint);

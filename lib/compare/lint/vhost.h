@@ -171,6 +171,7 @@ void lq_vhost_check_stream(struct lq_vhost_lint *lint,
 void lq_vhost_check_lily_edges(struct lq_vhost_lint *lint,
                                const struct lq_queue_node *node);
 void lq_vhost_check_lily_routes(struct lq_vhost_lint *lint);
+void lq_vhost_check_twins(struct lq_vhost_lint *lint);
 void lq_vhost_check_policies(struct lq_vhost_lint *lint);
 void lq_vhost_check_alternates(struct lq_vhost_lint *lint);
 void lq_vhost_check_objects(struct lq_vhost_lint *lint);
@@ -178,6 +179,7 @@ void lq_vhost_check_durable(struct lq_vhost_lint *lint,
                             const struct lq_queue_node *node);
 
 /* These run after the other checks, and do not repeat their findings. */
+void lq_vhost_check_keys(struct lq_vhost_lint *lint);
 void lq_vhost_check_intent(struct lq_vhost_lint *lint);
 void lq_vhost_check_published(struct lq_vhost_lint *lint);
 

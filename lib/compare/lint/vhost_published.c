@@ -1,36 +1,26 @@
 /*
- * Finds exchanges and bindings of the files that do not route published
- * messages as they seem to. These are notes, since applications may bind their
- * own queues.
+ * Finds exchanges and bindings that do not route published messages as they
+ * seem to. A missing route is a note, since applications may bind their own
+ * queues.
  */
 #include "compare/lint/vhost.h"
 
+#include "compare/lint/binding_keys.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
+#include "core/state/planned.h"
 
 /* Why a binding does not route what its key says; or NULL. */
 static const char *why_misrouted(const struct lq_queue_graph *graph,
                                  const struct lq_binding *binding)
 {
-    const struct lq_live_exchange *const source =
-        lq_live_exchange(graph->live, binding->source);
-    const struct lq_routing_key written = lq_topic_keys(binding->routing_key);
     const struct lq_routing_key key = lq_binding_keys(
         graph->router,
         &(struct lq_live_binding){.source = binding->source,
                                   .routing_key = binding->routing_key});
 
-    /* some clients bind with the queue's name if they are given no key */
-    if (lq_key_is_any(key) && !lq_key_is_any(written) && *written.text &&
-        !lq_str_equal(written.text, binding->destination) &&
-        binding->argument_count == 0 && source &&
-        lq_is_listed("fanout, headers", source->type)) {
+    if (lq_key_is_ignored(graph->live, binding)) {
         return "an exchange of that type ignores keys, so every message "
-               "matches";
-    }
-    /* in a section, this is LQ044 */
-    if (written.is_pattern && !key.is_pattern && !binding->in_section) {
-        return "a direct exchange has no wildcards, so only this very key "
                "matches";
     }
     if (binding->to_exchange &&
@@ -79,6 +69,63 @@ void lq_vhost_check_published(struct lq_vhost_lint *lint)
                                lq_format(arena, "%s: %s",
                                          lq_binding_subject(binding, arena),
                                          why));
+        }
+    }
+}
+
+/* Reports a binding whose key is an lq_key_misfit() for that reason. */
+static void report_misfit(struct lq_vhost_lint *lint,
+                          const struct lq_binding *binding, const char *why)
+{
+    struct lq_arena *const arena = lint->graph->arena;
+
+    /* LQ047 has named the key or the exchange */
+    if (!binding || lq_map_get(&lint->faulty_exchanges, binding->source)) {
+        return;
+    }
+    const bool has_node = !binding->to_exchange &&
+                          lq_graph_node(lint->graph, binding->destination);
+
+    lq_vhost_add(
+        lint,
+        (struct lq_lint_finding){
+            .code = LQ_LINT_NAME_AS_WRITTEN,
+            .severity = lq_lint_rule(LQ_LINT_NAME_AS_WRITTEN)->severity,
+            .place = binding->place ? *binding->place
+                                    : (struct lq_place){.file = lint->file},
+            .queue = has_node ? binding->destination : NULL,
+            .external = has_node ? NULL : binding->destination,
+            .binding = binding,
+            .text = lq_format(arena, "%s: %s",
+                              lq_binding_subject(binding, arena), why),
+            .advice = LQ_MISFIT_ADVICE});
+}
+
+void lq_vhost_check_keys(struct lq_vhost_lint *lint)
+{
+    const struct lq_live *const live = lint->graph->live;
+    const struct lq_topology *const plan = lint->chosen;
+    struct lq_key_judge judge = {.live = live};
+
+    /* lint/sections.c has the keys of sections */
+    for (size_t i = 0; plan && i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
+        const char *const why =
+            at->logical || at->in_section
+                ? NULL
+                : lq_key_misfit(&judge, at->source, at->routing_key);
+
+        if (why) {
+            report_misfit(lint, at, why);
+        }
+    }
+    for (size_t i = 0; !plan && i < live->bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(live, i);
+        const char *const why =
+            lq_key_misfit(&judge, at->source, at->routing_key);
+
+        if (why) {
+            report_misfit(lint, lq_planned_binding_of(at, live->arena), why);
         }
     }
 }

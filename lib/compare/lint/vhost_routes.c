@@ -487,10 +487,7 @@ static void report_neighbour(struct lq_vhost_lint *lint,
     enum lq_lint_code code = LQ_LINT_DEAD_LETTER_CROSSING;
     const char *effect = "its consumer gets these dead letters";
 
-    if (is_waiting(other)) {
-        code = LQ_LINT_DELAY_FANS_OUT;
-        effect = "each retry waits in both queues";
-    } else if (is_waiting(node)) {
+    if (is_waiting(node)) {
         code = LQ_LINT_RETRY_EXCHANGE_LOOP;
         effect = "it gets each retry at once";
     } else if (other == node->named_after) {
@@ -505,14 +502,10 @@ static void report_neighbour(struct lq_vhost_lint *lint,
         name_of(other), binding->source, binding->routing_key, effect);
 }
 
-/* Whether `other` is a work queue with a route, or a second waiting queue. */
-static bool passes_on_too(const struct lq_queue_node *node,
-                          const struct lq_queue_node *other)
+/* Whether a queue is a work queue with a route. */
+static bool passes_on(const struct lq_queue_node *node)
 {
-    if (is_waiting(other)) {
-        return is_waiting(node);
-    }
-    return lq_live_text(other->queue, DLX) != NULL;
+    return !is_waiting(node) && lq_live_text(node->queue, DLX);
 }
 
 /*
@@ -545,7 +538,7 @@ void lq_vhost_check_neighbours(struct lq_vhost_lint *lint,
             if (other != node && routing.items[i].certain &&
                 !(lq_vhost_entry(lint, node) && lq_vhost_entry(lint, other)) &&
                 (other->named_after ? other->named_after != node->named_after
-                                    : passes_on_too(node, other))) {
+                                    : passes_on(other))) {
                 report_neighbour(lint, node, other, at);
             }
         }
