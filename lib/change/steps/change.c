@@ -17,6 +17,7 @@ struct read_object {
     enum lq_step_kind kind; /* of a step that has its state */
     const void *object;     /* a struct lq_live_queue, or the like */
     const char *vhost;
+    const char *type; /* of a queue, as read: a migration may learn it later */
 };
 
 /*
@@ -157,7 +158,7 @@ static json_t *read_state(const struct read_object *read, const char *name,
     } else if (step.kind == LQ_STEP_DECLARE_QUEUE) {
         queue = lq_planned_queue_of(read->object, arena);
         step.queue = &queue;
-        step.default_type = ((const struct lq_live_queue *)read->object)->type;
+        step.default_type = read->type;
     } else if (step.kind == LQ_STEP_SET_POLICY) {
         policy = lq_planned_policy_of(read->object, arena);
         step.policy = &policy;
@@ -221,27 +222,29 @@ void lq_changes_note_live(struct lq_changes *changes,
     for (size_t i = 0; i < live->exchanges.count; ++i) {
         const struct lq_live_exchange *const at = lq_live_exchange_at(live, i);
 
-        add_named(changes, at->name,
-                  (struct read_object){LQ_STEP_DECLARE_EXCHANGE, at, vhost});
+        add_named(
+            changes, at->name,
+            (struct read_object){LQ_STEP_DECLARE_EXCHANGE, at, vhost, NULL});
     }
     for (size_t i = 0; i < live->queues.count; ++i) {
         const struct lq_live_queue *const at = lq_live_queue_at(live, i);
 
-        add_named(changes, at->name,
-                  (struct read_object){LQ_STEP_DECLARE_QUEUE, at, vhost});
+        add_named(
+            changes, at->name,
+            (struct read_object){LQ_STEP_DECLARE_QUEUE, at, vhost, at->type});
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
 
         add_named(changes, destination_of(at, arena),
-                  (struct read_object){LQ_STEP_UNBIND, at, vhost});
+                  (struct read_object){LQ_STEP_UNBIND, at, vhost, NULL});
     }
     for (size_t i = 0; i < live->policies.count; ++i) {
         const struct lq_live_policy *const at =
             lq_live_policy_at(&live->policies, i);
 
         add_named(changes, at->name,
-                  (struct read_object){LQ_STEP_SET_POLICY, at, vhost});
+                  (struct read_object){LQ_STEP_SET_POLICY, at, vhost, NULL});
     }
     lq_array_add(&changes->readings,
                  &(struct read_bindings){live->bindings, vhost}, arena);
