@@ -12,7 +12,7 @@
 #define SEPARATOR "\xff"
 
 /* So many bindings of a queue are searched faster than they are indexed. */
-#define FEW_BINDINGS 16
+#define FEW_BINDINGS 64
 
 static enum lq_live_type type_of_json(const char *text)
 {
