@@ -110,7 +110,7 @@ for value in '"a.*, #.b"' '"a,b",' '"a, b" ; comment'; do
 done
 for key in retire forget; do
     refuses "2: .broker. '$key' has one pair of quotes" '[broker]' "$key = \"old, older\""
-    refuses "2: .broker. '$key' must be names" '[broker]' "$key = “old, older”"
+    refuses "2: .broker. '$key' must be names" '[broker]' "$key"' = “old, older”'
 done
 # the list, the lines after it, and the line that reads as a pattern; 0: none does
 while IFS='|' read -r value later line; do
