@@ -32,7 +32,8 @@ enum lilyq_status lilyq_import(struct lilyq *run,
                                const struct lilyq_hooks *hooks,
                                struct lilyq_imported *out)
 {
-    static const struct lq_live_wants wants = {.policies = true};
+    static const struct lq_live_wants wants = {
+        .policies = true, .exclusive = true, .sums = true, .figures = true};
     const size_t first = run->diags.items.count;
     const char *const *const queues = options ? options->queues : NULL;
     const char *text = NULL;

@@ -72,27 +72,20 @@ void lq_import_set_main(struct lq_import_entry *entry,
     lq_import_set_limits(entry, LQ_MAIN_MAX_MESSAGES, queue);
 }
 
-/* The example of a key, which has to do where the broker shows no limit. */
-static void set_limit(struct lq_import_entry *entry, enum lq_entry_field field,
-                      const struct lq_live_queue *queue, const char *key)
+void lq_import_set_limit(struct lq_import_entry *entry,
+                         enum lq_entry_field field, const char *text)
 {
-    const char *const text = argument_text(queue, key);
-
-    if (text) {
-        lq_import_set(entry, field, text, NULL);
-    } else {
-        lq_import_set(entry, field, lq_key_of(field)->example,
-                      queue ? "suggested: no limit so far"
-                            : "suggested: no such queue so far");
-    }
+    lq_import_set(entry, field, text ? text : "9223372036854775807",
+                  text ? NULL : "no limit");
 }
 
 void lq_import_set_limits(struct lq_import_entry *entry,
                           enum lq_entry_field messages,
                           const struct lq_live_queue *queue)
 {
-    set_limit(entry, messages, queue, "x-max-length");
-    set_limit(entry, messages + 1, queue, "x-max-length-bytes");
+    lq_import_set_limit(entry, messages, argument_text(queue, "x-max-length"));
+    lq_import_set_limit(entry, messages + 1,
+                        argument_text(queue, "x-max-length-bytes"));
 }
 
 void lq_import_bind(struct lq_import *import, struct lq_import_entry *entry,

@@ -27,9 +27,13 @@ void lq_import_remark(struct lq_array *remarks, struct lq_arena *arena,
 void lq_import_set_main(struct lq_import_entry *entry,
                         const struct lq_live_queue *queue);
 
+/* Sets a limit. NULL stands for none, and sets the greatest value. */
+void lq_import_set_limit(struct lq_import_entry *entry,
+                         enum lq_entry_field field, const char *text);
+
 /*
  * Sets two limits, that of messages and, with the next field, that of bytes, to
- * those of a queue. Where it has none, or there is no queue, it suggests one.
+ * those of a queue, which may be NULL.
  */
 void lq_import_set_limits(struct lq_import_entry *entry,
                           enum lq_entry_field messages,

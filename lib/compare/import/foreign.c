@@ -1,9 +1,12 @@
 #include "compare/import/foreign.h"
 
 #include "compare/import/entry.h"
-#include "compare/import/station.h"
+#include "compare/import/exchange.h"
+#include "compare/import/harm.h"
+#include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
+#include "core/policy/own_policies.h"
 #include "plan/entries/ini_routes.h"
 #include "plan/entries/value.h"
 #include "plan/v2/backoff.h"
@@ -250,35 +253,26 @@ find_binding(const struct lq_import *import, const struct lq_station *station)
     return best;
 }
 
-/* The name of an exchange that is there in the right form, or is not there. */
-static const char *new_exchange(struct lq_import *import, const char *queue)
-{
-    const char *const type = type_of(import, queue);
-
-    return !*type || lq_str_equal(type, "direct")
-               ? queue
-               : lq_format(import->arena, "%s.direct", queue);
-}
-
 static bool is_exact(const char *key)
 {
     return *key && !strpbrk(key, "*#");
 }
 
-/* Gives the entry an exchange of its own, since v2 cannot have `binding`. */
-static void suggest_source(struct lq_import *import,
-                           struct lq_import_entry *entry, const char *name,
-                           const struct lq_live_binding *binding)
+/* Gives the entry an exchange of its own, since it cannot have `binding`. */
+static void suggest_source(struct lq_import_entry *entry, const char *name,
+                           const struct lq_live_binding *binding,
+                           struct lq_map *used)
 {
+    struct lq_arena *const arena = used->arena;
     const char *const why =
-        binding ? lq_section_obstacle(binding, import->arena) : NULL;
+        binding ? lq_section_obstacle(binding, arena) : NULL;
 
     if (why) {
-        entry->obstacle = lq_shown(
-            import->arena, lq_format(import->arena, "its binding to '%s' %s",
-                                     binding->source, why));
+        entry->obstacle =
+            lq_shown(arena, lq_format(arena, "its binding to '%s' %s",
+                                      binding->source, why));
     }
-    lq_import_set(entry, LQ_EXCHANGE_NAME, new_exchange(import, name),
+    lq_import_set(entry, LQ_EXCHANGE_NAME, lq_import_new_exchange(used, name),
                   binding ? "suggested: a direct exchange of its own"
                           : "suggested: only the default exchange leads here");
     lq_import_set(
@@ -288,24 +282,21 @@ static void suggest_source(struct lq_import *import,
 }
 
 static void set_source(struct lq_import *import, struct lq_import_entry *entry,
-                       const struct lq_station *station)
+                       const struct lq_station *station,
+                       const struct lq_queue_graph *graph, struct lq_map *used)
 {
     const struct lq_live_binding *const binding = find_binding(import, station);
 
-    if (binding && is_fit(import, binding)) {
+    if (binding && is_fit(import, binding) &&
+        lq_import_can_share(graph, used, binding)) {
         lq_import_set(entry, LQ_EXCHANGE_NAME, binding->source, NULL);
         lq_import_set(entry, LQ_ROUTING_KEY, binding->routing_key, NULL);
     } else {
-        suggest_source(import, entry, station->name, binding);
+        suggest_source(entry, station->name, binding, used);
     }
-    for (const struct lq_live_binding *at =
-             lq_live_bindings_to(import->live, station->name);
-         binding && at; at = at->next) {
-        /* v2 replaces an exchange that serves only the return of retries */
-        if (lq_str_equal(at->source, binding->source) ||
-            !is_return(station, at->source, at->routing_key)) {
-            lq_import_bind(import, entry, at);
-        }
+    for (const struct lq_live_binding *at = station->node->bindings; at;
+         at = at->next) {
+        lq_import_bind(import, entry, at);
     }
 }
 
@@ -331,25 +322,87 @@ static void set_by_policy(struct lq_import_entry *entry,
     }
 }
 
+/*
+ * Sets two limits, as lq_import_set_limits() does, to the greatest of the
+ * queues that they stand for. Returns these limits.
+ */
+static struct lq_queue_limits set_greatest(struct lq_import *import,
+                                           struct lq_import_entry *entry,
+                                           enum lq_entry_field messages,
+                                           const struct lq_array *stations)
+{
+    const uint64_t least = stations->count > 0 ? 0 : LQ_UNLIMITED;
+    struct lq_queue_limits most = {.messages = least, .bytes = least};
+
+    for (size_t i = 0; i < stations->count; ++i) {
+        const struct lq_queue_limits limits =
+            lq_limits_of(&lq_station_at(stations, i)->node->facts);
+
+        most.messages = lq_max(most.messages, limits.messages);
+        most.bytes = lq_max(most.bytes, limits.bytes);
+    }
+    for (unsigned i = 0; i < 2; ++i) {
+        const uint64_t limit = i == 0 ? most.messages : most.bytes;
+
+        lq_import_set_limit(
+            entry, messages + i,
+            limit == LQ_UNLIMITED ? NULL : lq_import_number(import, limit));
+    }
+    return most;
+}
+
+/* Notes what sync must be told about the policies of the entry's queues. */
+static void note_policies(struct lq_import_entry *entry,
+                          const struct lq_station *station,
+                          const struct lq_queue_graph *graph)
+{
+    static const char *const suffixes[] = {LQ_DEAD_LETTER_QUEUE_SUFFIX, "",
+                                           ".retry.v2.1000ms"};
+    const size_t count =
+        lq_queue_is(station->node, "quorum") ? LQ_COUNT_OF(suffixes) : 1;
+
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_queue_facts facts =
+            lq_import_facts(graph, station, suffixes[i]);
+        const struct lq_live_policy *const policy =
+            facts.in_force.policy.policy;
+
+        entry->has_expiring_dlq |=
+            i == 0 && lq_setting_of(&facts, "x-message-ttl").policy;
+        if (count > 1 && policy && policy->priority >= entry->priority &&
+            policy->priority < UINT16_MAX &&
+            !lq_has_prefix(policy->name, LQ_OWN_POLICY_PREFIX)) {
+            entry->priority = (unsigned)policy->priority + 1;
+        }
+    }
+}
+
 static void add_entry(struct lq_import *import,
-                      const struct lq_station *station)
+                      const struct lq_station *station,
+                      const struct lq_queue_graph *graph, struct lq_map *used)
 {
     struct lq_import_entry *const entry = lq_import_add(import, station->name);
+    const char *const harm = lq_import_harm(graph, station);
 
     if (!entry) {
         return;
     }
-    set_source(import, entry, station);
+    entry->obstacle = harm ? lq_shown(import->arena, harm) : NULL;
+    set_source(import, entry, station, graph, used);
     lq_import_set_main(entry, station->node->queue);
     set_by_policy(entry, station);
-    lq_import_set_limits(entry, LQ_RETRY_BUCKET_MAX_MESSAGES,
-                         station->waits->count > 0
-                             ? lq_station_at(station->waits, 0)->node->queue
-                             : NULL);
-    lq_import_set_limits(entry, LQ_DEAD_LETTER_MAX_MESSAGES,
-                         station->dead->count > 0
-                             ? lq_station_at(station->dead, 0)->node->queue
-                             : NULL);
+    note_policies(entry, station, graph);
+    const struct lq_queue_limits bucket = set_greatest(
+        import, entry, LQ_RETRY_BUCKET_MAX_MESSAGES, station->waits);
+    const struct lq_queue_limits dead =
+        set_greatest(import, entry, LQ_DEAD_LETTER_MAX_MESSAGES, station->dead);
+    entry->has_small_dlq =
+        dead.messages < bucket.messages || dead.bytes < bucket.bytes;
+    if (!harm && lq_import_overflows(station)) {
+        lq_import_remark(&entry->remarks, import->arena,
+                         "when it is full, it will refuse messages and no "
+                         "longer dead-letter them: publishers need confirms");
+    }
     if (station->waits->count > 0) {
         set_waits(import, entry, station);
     } else if (station->stepper) {
@@ -403,9 +456,10 @@ enum lq_status lq_import_foreign(struct lq_import *import,
     if (status != LQ_OK) {
         return status;
     }
+    struct lq_map used = lq_import_used_names(&graph);
     for (size_t i = 0; i < graph.count; ++i) {
         if (has_entry(&stations.items[i])) {
-            add_entry(import, &stations.items[i]);
+            add_entry(import, &stations.items[i], &graph, &used);
         }
     }
     tell(import, &stations, LQ_USE_LEFT,

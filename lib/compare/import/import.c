@@ -1,6 +1,7 @@
 #include "compare/import/import.h"
 
 #include "compare/import/foreign.h"
+#include "compare/import/sections.h"
 #include "compare/import/text.h"
 #include "compare/import/v2.h"
 #include "core/base/text.h"
@@ -127,7 +128,10 @@ enum lq_status lq_import_find(const struct lq_live *live,
 
             /* each on its own: a broker may have a million of them */
             lq_arena_init(&scratch);
-            obstacle = find_obstacle(entry, &planned, &scratch);
+            obstacle = lq_import_lost_binding(entry, &scratch);
+            if (!obstacle) {
+                obstacle = find_obstacle(entry, &planned, &scratch);
+            }
             entry->obstacle = obstacle ? lq_strdup(arena, obstacle) : NULL;
             lq_arena_note(arena, lq_arena_status(&scratch, LQ_OK));
             lq_arena_free(&scratch);

@@ -18,6 +18,9 @@ struct lq_import_entry {
     struct lq_array dlqs;    /* const char *: its dead-letter queues so far */
     struct lq_array bindings; /* struct lq_live_binding *: the further ones */
     const char *obstacle;    /* why v2 cannot have it; NULL: it can */
+    bool has_small_dlq;      /* it holds less than a bucket */
+    bool has_expiring_dlq;   /* by a policy, no sooner than so far */
+    unsigned priority;       /* with which lilyq's policies win */
     size_t buckets;          /* that it plans, unless there is an obstacle */
 };
 

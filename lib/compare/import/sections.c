@@ -1,6 +1,7 @@
 #include "compare/import/sections.h"
 
 #include "compare/import/entry.h"
+#include "compare/import/exchange.h"
 #include "compare/import/text.h"
 #include "core/base/text.h"
 #include "core/json/dump.h"
@@ -49,11 +50,8 @@ static bool fits_section(const struct lq_live_exchange *exchange)
            !lq_str_equal(lq_section_exchange_types[type], exchange->type)) {
         ++type;
     }
-    return lq_section_exchange_types[type] && exchange->arguments.count == 0 &&
-           exchange->durable != LQ_LIVE_NO &&
-           exchange->auto_delete != LQ_LIVE_YES &&
-           exchange->internal != LQ_LIVE_YES &&
-           !lq_name_is_reserved(exchange->name) && !strchr(exchange->name, ']');
+    return lq_section_exchange_types[type] && lq_import_is_plain(exchange) &&
+           !strchr(exchange->name, ']');
 }
 
 /*
@@ -137,6 +135,36 @@ static int compare_bindings(const void *left, const void *right)
 {
     return lq_import_order(*(const struct lq_live_binding *const *)left,
                            *(const struct lq_live_binding *const *)right);
+}
+
+const char *lq_import_lost_binding(const struct lq_import_entry *entry,
+                                   struct lq_arena *arena)
+{
+    const char *const own = entry->values[LQ_EXCHANGE_NAME].text;
+    struct lq_map sources = {.arena = arena};
+
+    lq_array_sort(&entry->bindings, compare_bindings);
+    for (size_t i = 0; i < entry->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_array_pointer(&entry->bindings, i);
+
+        if (!lq_section_obstacle(at, arena)) {
+            lq_map_keep(&sources, at->source, at);
+        }
+    }
+    for (size_t i = 0; i < entry->bindings.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_array_pointer(&entry->bindings, i);
+        const char *const why = lq_section_obstacle(at, arena);
+
+        if (why && (lq_str_equal_or_null(at->source, own) ||
+                    lq_map_get(&sources, at->source))) {
+            return lq_format(arena,
+                             "sync would delete a binding to '%s' that %s",
+                             lq_shown(arena, at->source), why);
+        }
+    }
+    return NULL;
 }
 
 void lq_import_add_sections(const struct lq_import *import,

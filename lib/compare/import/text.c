@@ -151,16 +151,14 @@ static const char *policy_name_of(const struct lq_policies *policies,
     return end ? lq_strndup(arena, name, (size_t)(end - name)) : NULL;
 }
 
-/* Keeps the name of lilyq's policies, so that apply does not set a second set.
- */
-static void add_policy_name(struct file *file)
+/* The name of lilyq's policies, so that apply sets no second set; or NULL. */
+static const char *find_policy_name(const struct lq_import *import)
 {
-    const struct lq_import *const import = file->import;
     const char *found = NULL;
     struct lq_policies policies;
 
     if (lq_policies_init(&policies, import->live, import->arena) != LQ_OK) {
-        return;
+        return NULL;
     }
     for (size_t i = 0; i < import->entries.count; ++i) {
         const char *const name =
@@ -168,14 +166,37 @@ static void add_policy_name(struct file *file)
                            import->arena);
 
         if (name && found && !lq_str_equal(name, found)) {
-            return; /* the entries of several teams */
+            return NULL; /* the entries of several teams */
         }
         found = name ? name : found;
     }
-    if (found && lq_owner_name_valid(found, strlen(found))) {
-        lq_buffer_add(
-            &file->buffer,
-            lq_format(import->arena, "\n[broker]\npolicy_name = %s\n", found));
+    return found && lq_owner_name_valid(found, strlen(found)) ? found : NULL;
+}
+
+static void add_broker(struct file *file)
+{
+    const struct lq_import *const import = file->import;
+    const char *const name = find_policy_name(import);
+    unsigned priority = 0;
+
+    for (size_t i = 0; i < import->entries.count; ++i) {
+        const struct lq_import_entry *const entry = entry_at(import, i);
+
+        if (!entry->obstacle && entry->priority > priority) {
+            priority = entry->priority;
+        }
+    }
+    lq_buffer_add(&file->buffer, name || priority > 0 ? "\n[broker]\n" : "");
+    if (name) {
+        lq_buffer_add(&file->buffer,
+                      lq_format(import->arena, "policy_name = %s\n", name));
+    }
+    if (priority > 0) {
+        lq_buffer_add(&file->buffer,
+                      lq_format(import->arena,
+                                "policy_priority = %u ; above the policies of "
+                                "the quorum queues\n",
+                                priority));
     }
 }
 
@@ -197,7 +218,7 @@ const char *lq_import_text(const struct lq_import *import)
                       lq_format(import->arena, "imported from %s, vhost '%s'",
                                 live->source,
                                 lq_shown(import->arena, live->vhost)));
-    add_policy_name(&file);
+    add_broker(&file);
     add_defaults(&file);
     for (size_t i = 0; i < import->entries.count; ++i) {
         const struct lq_import_entry *const entry = entry_at(import, i);
@@ -210,10 +231,18 @@ const char *lq_import_text(const struct lq_import *import)
                                         entry->obstacle));
         }
         add_comments(buffer, &entry->remarks);
-        for (size_t k = 0; k < entry->dlqs.count; ++k) {
+        for (size_t k = 0; !entry->obstacle && k < entry->dlqs.count; ++k) {
             lq_buffer_add(
                 buffer, lq_format(buffer->arena, "# lilyq:dlq %s\n",
                                   ((const char *const *)entry->dlqs.items)[k]));
+        }
+        if (entry->has_small_dlq && entry->buckets > 0) {
+            lq_import_comment(buffer, "lilyq:ignore LQ024 the former queues "
+                                      "have these limits too");
+        }
+        if (entry->has_expiring_dlq && !entry->obstacle) {
+            lq_import_comment(buffer, "lilyq:ignore LQ040 its dead letters "
+                                      "were kept no longer before");
         }
         add_entry(&file, entry);
         lq_import_add_sections(import, entry, &declared, buffer);
