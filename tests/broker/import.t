@@ -91,5 +91,65 @@ exits 0 'which is then adopted'
 has "$out" "no entry for 1 queue whose dead letters go to queues of v2: 'orders.wait'" \
     'and says what is left'
 
+# --- routes and limits stay ------------------------------------------------------
+
+# send EXCHANGE KEY
+send() {
+    api POST "exchanges/$vhost/$1/publish" "$(jq -n --arg key "$2" \
+        '{routing_key: $key, properties: {}, payload: "{}", payload_encoding: "string"}')" >/dev/null
+}
+
+# holds QUEUE COUNT
+holds() {
+    [[ $(api POST "queues/$vhost/$1/get" \
+        '{"count": 100, "ackmode": "ack_requeue_true", "encoding": "auto"}' | jq length) == "$2" ]]
+}
+
+is_consumed() {
+    api GET "queues/$vhost/$1" | jq -e '.consumers > 0' >/dev/null
+}
+
+new_vhost
+declare_lines <<'END'
+exchange shop direct
+exchange shop.retry fanout
+queue orders dead-letter-exchange=shop.retry
+queue orders.wait message-ttl=200 dead-letter-exchange=shop
+queue refunds
+queue unpaid message-ttl=200 dead-letter-exchange= dead-letter-routing-key=unpaid.dead
+queue unpaid.dead
+binding shop.retry - orders.wait
+binding shop created orders
+binding shop cancelled orders
+binding shop cancelled refunds
+binding shop placed unpaid
+END
+import
+has "$out" $'\n[queue:unpaid]' 'a queue whose dead letters nobody consumes gets an entry'
+amqp-consume -u "amqp://$BROKER_USER:$BROKER_PASSWORD@${url#*@}" -q unpaid.dead -c 1 cat \
+    >timeout.txt 2>/dev/null &
+at_exit "kill $! 2>/dev/null"
+wait_until 'the consumer shows' is_consumed unpaid.dead
+import
+has "$(tr -s '\n# ' ' ' <"$out_file")" \
+    "it is a timer: what expires in it would no longer reach 'unpaid.dead', which has a consumer" \
+    'with a consumer there, it is a timer'
+printf '%s\n' "$out" >kept.ini
+run "$lilyq" plan -q kept.ini
+exits 0 'the file passes plan'
+run "$lilyq" sync --yes --url "$url" --management-url "$management" kept.ini
+exits 0 'and sync'
+
+send shop placed
+ok 'the timeout reaches its consumer' wait_until 'it arrives' test -s timeout.txt
+send orders.retry.v2 orders.retry.200ms
+ok 'a retry returns to its queue' wait_until 'it arrives' holds orders 1
+ok 'and to no other' holds refunds 0
+send shop cancelled
+ok 'a publish still reaches the queue' wait_until 'it arrives' holds orders 2
+ok 'and its neighbour' wait_until 'it arrives' holds refunds 1
+is "$(api GET "queues/$vhost" | grep -o '"x-max-length[a-z-]*":[0-9]*' | cut -d : -f 2 | uniq -c | xargs)" \
+    '6 9223372036854775807' 'the three queues of the entry have the greatest bounds'
+
 no_password_shown
 done_testing

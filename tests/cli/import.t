@@ -105,7 +105,7 @@ is "$(grep -c '^\[queue' <<<"$out")" 2 'or by several names'
 
 "$definitions" >rabbit.json <<'END'
 exchange shop direct
-queue orders max-length=50000 max-length-bytes=500000000 dead-letter-exchange= dead-letter-routing-key=orders.dead
+queue orders max-length=50000 max-length-bytes=500000000 overflow=reject-publish dead-letter-exchange= dead-letter-routing-key=orders.dead
 queue orders.wait message-ttl=30000 dead-letter-exchange=shop dead-letter-routing-key=created
 queue orders.dead
 queue mail
@@ -274,6 +274,87 @@ binding shop created jobs
 binding shop paid jobs
 binding shop sent jobs
 END
+
+# --- routes and limits stay ------------------------------------------------------
+
+to='dead-letter-exchange= dead-letter-routing-key'
+
+knows 'a key that a neighbour has too' \
+    'exchange_name = orders.direct.2 ; suggested: a direct exchange of its own' \
+    '[bindings:orders] exchange_name = shop routing_keys = cancelled, created' <<END
+exchange shop direct alternate-exchange=none
+exchange orders direct
+queue orders dead-letter-exchange=orders.direct
+queue refunds
+binding shop created orders
+binding shop cancelled orders
+binding shop cancelled refunds
+END
+
+knows 'the greatest limit of several' \
+    'lilyq:ignore LQ024' 'main_max_messages = 9223372036854775807 ; no limit' \
+    'bucket_max_messages = 70000' 'dead_letter_max_messages = 20000' <<END
+queue jobs $to=jobs.dlq
+queue jobs.retry.1s message-ttl=1000 max-length=10 $to=jobs
+queue jobs.retry.2s message-ttl=2000 max-length=70000 $to=jobs
+queue jobs.dlq
+policy p dlq$ max-length=20000
+END
+cp "$out_file" limits.ini
+run "$lilyq" plan -q limits.ini
+exits 0 'the file passes plan'
+
+knows 'a full queue without retries' 'it will refuse messages' \
+    ' [queue:jobs]' 'main_max_messages = 10 ' <<END
+queue jobs max-length=10 $to=jobs.dlq
+queue jobs.dlq
+END
+
+knows 'policies that sync must know about' 'policy_priority = 1' \
+    'lilyq:ignore LQ040' ' [queue:jobs]' <<END
+queue jobs queue-type=quorum $to=jobs.dlq
+queue jobs.dlq
+policy p dlq message-ttl=86400000
+END
+
+# declines NAME REASON LINE...: the queue 'q' of these lines gets no entry.
+declines() {
+    local -r name=$1 reason=$2
+    shift 2
+    knows "$name" "not possible in v2: $reason" ';[queue:q]' < <(printf '%s\n' "$@")
+    hasnt "$out" lilyq:dlq "$name: no queue is called a former dead-letter queue"
+}
+
+timer="it is a timer: what expires in it would no longer reach"
+wait="queue q.wait message-ttl=1000 $to=q"
+declines 'a timer' "$timer 'cancel', which may have a consumer" \
+    "queue q message-ttl=9000 $to=cancel" 'queue cancel'
+declines 'a timer by policy' "$timer 'orders.rejected'" 'exchange dlx fanout' 'queue q' \
+    'queue orders.rejected' 'binding dlx - orders.rejected' \
+    'policy p ^q$ message-ttl=9000 dead-letter-exchange=dlx'
+declines 'dead letters for several queues' "its dead letters would no longer reach 'alerts'" \
+    'exchange dlx fanout' 'queue q dead-letter-exchange=dlx' 'queue q.dlq' 'queue alerts' \
+    'binding dlx - q.dlq' 'binding dlx - alerts'
+declines 'a delivery limit' 'an entry has no key for its delivery-limit' \
+    "queue q queue-type=quorum delivery-limit=5 $to=q.dlq" 'queue q.dlq'
+declines 'a delivery limit by policy' 'an entry has no key for its delivery-limit' \
+    "queue q queue-type=quorum $to=q.dlq" 'queue q.dlq' 'policy p ^q$ delivery-limit=5'
+declines 'a full queue with retries' 'it dead-letters messages when it is full' \
+    "queue q max-length=10 $to=q.dlq" 'queue q.dlq' "$wait"
+declines 'a safer dead-letter queue' 'its retries or dead letters would move from a quorum' \
+    "queue q $to=q.dlq" 'queue q.dlq queue-type=quorum'
+declines 'a policy for the new queue' "policy 'p' would drop its dead letters by message-ttl" \
+    "queue q $to=dead" 'queue dead' 'policy p ^q message-ttl=86400000'
+
+printf '%s\n' 'exchange a direct' 'exchange shop direct' "$wait" 'queue q' 'binding a k q' \
+    'binding shop k q' 'binding shop z q' | "$definitions" >rabbit.json
+jq '.bindings[2].arguments = {kind: "made"}' rabbit.json >mixed.json
+import mixed.json
+has "$out" "not possible in v2: sync would delete a binding to 'shop'" \
+    'bindings with and without arguments from one exchange get no entry'
+jq '(.queues[] | select(.name == "q")).auto_delete = true' rabbit.json >passing.json
+import passing.json
+has "$out" 'not possible in v2: it is transient or auto-delete' 'nor does a queue that deletes itself'
 
 # --- what frameworks declare ---------------------------------------------------
 
