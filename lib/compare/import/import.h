@@ -14,14 +14,14 @@ struct lq_import_value {
 /* An entry to be. All texts are printable, except for values. */
 struct lq_import_entry {
     struct lq_import_value values[LQ_FIELD_COUNT];
-    struct lq_array remarks; /* const char *: what to know about the queue */
-    struct lq_array dlqs;    /* const char *: its dead-letter queues so far */
+    struct lq_array remarks;  /* const char *: what to know about the queue */
+    struct lq_array dlqs;     /* const char *: its dead-letter queues so far */
     struct lq_array bindings; /* struct lq_live_binding *: the further ones */
-    const char *obstacle;    /* why v2 cannot have it; NULL: it can */
-    bool has_small_dlq;      /* it holds less than a bucket */
-    bool has_expiring_dlq;   /* by a policy, no sooner than so far */
-    unsigned priority;       /* with which lilyq's policies win */
-    size_t buckets;          /* that it plans, unless there is an obstacle */
+    const char *obstacle;     /* why v2 cannot have it; NULL: it can */
+    bool has_small_dlq;       /* it holds less than a bucket */
+    bool has_expiring_dlq;    /* by a policy, no sooner than so far */
+    unsigned priority;        /* with which lilyq's policies win */
+    size_t buckets;           /* that it plans, unless there is an obstacle */
 };
 
 struct lq_import {
