@@ -1,6 +1,7 @@
 #include "change/steps/deployed.h"
 
 #include "change/steps/replaced.h"
+#include "core/base/scratch.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/policy/transition.h"
@@ -115,7 +116,8 @@ static struct lq_topology find_declared(const struct lq_steps *steps,
 enum lq_status lq_live_take_steps(struct lq_live *live,
                                   const struct lq_steps *steps)
 {
-    struct lq_arena *const arena = live->arena;
+    struct lq_arena scratch = lq_scratch_of(live->arena);
+    struct lq_arena *const arena = &scratch;
     struct last_steps last = {
         {.arena = arena}, {.arena = arena}, {.arena = arena}, {.arena = arena}};
     const struct lq_topology declared =
@@ -124,7 +126,8 @@ enum lq_status lq_live_take_steps(struct lq_live *live,
     struct lq_live_queue *const *const queues = live->queues.items;
     struct lq_live_binding *const *const bindings = live->bindings.items;
     /* Only its lists are shortened: its indexes still give the counts. */
-    struct lq_live rest = lq_live_without_policies(live, &last.policies, arena);
+    struct lq_live rest =
+        lq_live_without_policies(live, &last.policies, live->arena);
 
     rest.exchanges = rest.queues = rest.bindings =
         (struct lq_array){.item_size = sizeof(void *)};
@@ -148,7 +151,11 @@ enum lq_status lq_live_take_steps(struct lq_live *live,
             lq_array_add(&rest.bindings, &bindings[i], arena);
         }
     }
-    if (arena->failed || lq_live_deployed(&declared, &rest, live) != LQ_OK) {
+    const bool is_made = !live->arena->failed &&
+                         lq_live_deployed(&declared, &rest, live) == LQ_OK;
+
+    lq_arena_free(&scratch);
+    if (!is_made) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < steps->items.count; ++i) {

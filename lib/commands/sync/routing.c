@@ -9,6 +9,7 @@
 #include "change/steps/routing.h"
 #include "compare/findings/neighbours.h"
 #include "compare/lint/introduced.h"
+#include "core/base/scratch.h"
 #include "core/base/text.h"
 
 /* Refuses the unbinds with which Khepri would end the routing of a kept
@@ -104,6 +105,7 @@ static enum lq_status check_vhost(struct lq_steps_run *run,
         return LQ_OK;
     }
     struct lq_live after = *before;
+    after.arena = run->diags->arena;
     if (run->plan.steps.items.count > 0 &&
         lq_live_take_steps(&after, &run->plan.steps) != LQ_OK) {
         return LQ_NOMEM;
@@ -129,8 +131,10 @@ enum lq_status lq_run_check_routing(struct lq_steps_run *run)
     const struct lq_array pairs =
         lq_survey_pairs(&run->survey, &run->wanted, run->plan.against);
     struct lq_introduced errors = {.wanted = &run->wanted, .diags = run->diags};
+    struct lq_arena scratch = lq_scratch_of(run->diags->arena);
     enum lq_status status = LQ_OK;
 
+    run->diags->arena = &scratch; /* only the problems outlast the checks */
     for (size_t i = 0; i < pairs.count && status == LQ_OK; ++i) {
         const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
 
@@ -139,5 +143,7 @@ enum lq_status lq_run_check_routing(struct lq_steps_run *run)
     }
     run->diags->vhost = NULL;
     run->refused |= lq_introduced_refuse(&errors);
+    run->diags->arena = scratch.outer;
+    lq_arena_free(&scratch);
     return lq_arena_status(run->diags->arena, status);
 }
