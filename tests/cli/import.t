@@ -275,6 +275,14 @@ binding shop paid jobs
 binding shop sent jobs
 END
 
+knows 'a further key with a comma' '[bindings:jobs] exchange_name = all routing_keys = ["a,b"]' <<'END'
+exchange shop direct
+exchange all topic
+queue jobs dead-letter-exchange=gone
+binding shop created jobs
+binding all a,b jobs
+END
+
 # --- routes and limits stay ------------------------------------------------------
 
 to='dead-letter-exchange= dead-letter-routing-key'

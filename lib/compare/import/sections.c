@@ -103,9 +103,11 @@ static void add_bindings(const struct lq_import_entry *entry,
     const char *const name = entry->values[LQ_NAME].text;
     const char *const source = lq_spelling_quoted(bindings[0]->source, arena);
     bool has_quotes = false;
+    bool has_comma = false; /* such a key alone in quotes would be ambiguous */
 
     for (size_t i = 0; i < count; ++i) {
         has_quotes |= !is_plain(bindings[i]->routing_key, arena);
+        has_comma |= strchr(bindings[i]->routing_key, ',') != NULL;
     }
     for (size_t next = 0; next < count;) {
         /* after a blank, a semicolon would begin a comment */
@@ -115,6 +117,7 @@ static void add_bindings(const struct lq_import_entry *entry,
                                 "%srouting_keys = ",
                                 mark, *mark ? lq_shown(arena, name) : name,
                                 mark, *source == ';' ? "" : " ", source, mark));
+        lq_buffer_add(buffer, has_comma ? "[" : "");
         for (const size_t start = buffer->length;
              next < count && buffer->length - start < KEYS_MAX_BYTES; ++next) {
             const char *const key = bindings[next]->routing_key;
@@ -127,7 +130,7 @@ static void add_bindings(const struct lq_import_entry *entry,
                                     JSON_ENCODE_ANY | JSON_ENSURE_ASCII, arena)
                     : key);
         }
-        lq_buffer_add(buffer, "\n");
+        lq_buffer_add(buffer, has_comma ? "]\n" : "\n");
     }
 }
 
