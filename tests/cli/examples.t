@@ -48,7 +48,7 @@ lilyq-definitions.5 shop.json "queues"
 lilyq-whole-file.7 whole.json "queues" --whole-file
 END
 
-{ shown lilyq-guide.7 '[queue:mail' && grep ^retention readme.ini; } >mail.ini
+shown lilyq-guide.7 '[queue:mail' >mail.ini
 passes "the guide's subscriber" mail.ini
 sed -n '/^\[queue:/,$p' mail.ini >entry.ini
 { sed s/mail/ledger/ entry.ini && shown lilyq-guide.7 '[bindings:ledger'; } >ledger.ini

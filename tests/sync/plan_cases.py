@@ -388,7 +388,7 @@ def reports_each_finished_queue_without_a_terminal(test):
 def markdown_of(test, command, before, after):
     save(test, "before.json", before)
     if "--against" not in command:
-        deploy(test, before)
+        run(test, before, "apply", "--ignore", "LQ044")  # a name with '*' is its queue's key too
     return run(test, after, *command.split(), "-o", "markdown", status=3).stdout
 
 

@@ -272,7 +272,8 @@ def refuses_until_the_neighbour_is_unbound(test, edit):
     test.vhost.channel.queue_unbind("ledger", "relay", "paid")
     if "exchange 'relay'" in words(result.stderr):
         test.vhost.channel.exchange_unbind("relay", "shop", "#")
-    deploy(test, files | new, STOPPED)
+    # where the files keep that binding, its pattern cannot match on a direct exchange
+    deploy(test, files | new, STOPPED, *["--ignore", "LQ044:relay"] * (new == RELAYED | DIRECT))
 
 
 def applies_no_policy_that_displaces_the_alternate_exchange(test, priority):
