@@ -236,6 +236,37 @@ def drift(bench: Bench) -> None:
             bench.limit_ratio(*jobs, limit=2, goal=1.5)
 
 
+def changed_key(bench: Bench) -> None:
+    """Limit the memory of a dry sync of 500 entries with 20 further keys each, by diff in sync."""
+    def write(file: str, *first_keys: str) -> None:
+        """Write the entries; the first of them also get one of `first_keys` each."""
+        generate(file, "brief", count)
+        with open(file, "a", encoding="utf-8") as out:
+            print("[exchange:events]\ntype = topic", file=out)
+            for number in range(count):
+                keys = [f"kind{number}.part{i}.*" for i in range(20)]
+                keys += first_keys[number:number + 1]
+                print(f"[bindings:service.{number + 1:05d}.created]", "exchange_name = events",
+                      f"routing_keys = {', '.join(keys)}", sep="\n", file=out)
+
+    count = size(500, 3)
+    write("deployed.ini", "first", "second")
+    write("changed.ini", "other", "second")
+    write("swapped.ini", "second", "first")
+    with node.discarding() as stack:
+        vhost = stack.enter_context(broker.Vhost("bench"))
+        options = f"-q --owner bench {node.managed(vhost.name)}"
+        lilyq(f"apply {options} deployed.ini")
+        in_sync, *jobs = bench.measure(
+            size(3), baseline("diff in sync", command(f"diff {options} deployed.ini")),
+            *(Job(name, command(f"sync --dry-run {options} {file}", statuses=(3,)), compared=False)
+              for name, file in (("dry sync, one changed key", "changed.ini"),
+                                 ("dry sync, two keys that move", "swapped.ini"))))
+        for job in jobs:
+            peak, base = (max(each.mib for each in it.samples) for it in (job, in_sync))
+            bench.limit(f"{job.name} / {in_sync.name}, memory", peak / base, 4)
+
+
 def write_whole(count: int) -> dict:
     """Write COUNT.json, with so many vhosts of 200 bound queues and a user each; return it."""
     names = [f"whole{i}" for i in range(count)]
@@ -306,4 +337,4 @@ def connections(bench: Bench) -> None:
         bench.limit(f"{verb}, connections for {len(names)} vhosts, as for 2", count, few[verb])
 
 
-PARTS = (one_entry, connections, again, drift, first, quorum, whole_file)
+PARTS = (one_entry, connections, again, drift, changed_key, first, quorum, whole_file)
