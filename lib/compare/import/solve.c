@@ -183,6 +183,13 @@ static bool try_attempts(struct puzzle *puzzle, bool jitter)
     return false;
 }
 
+static uint64_t clamp(uint64_t number, enum lq_entry_field field)
+{
+    const struct lq_key *const key = lq_key_of(field);
+
+    return lq_max(key->min, lq_min(number, key->max));
+}
+
 bool lq_solve_backoff(const struct lq_delay_set *delays, struct lq_arena *arena,
                       struct lq_entry *entry)
 {
@@ -192,7 +199,10 @@ bool lq_solve_backoff(const struct lq_delay_set *delays, struct lq_arena *arena,
     const uint64_t caps[] = {entry->max_retry_backoff_millis, longest};
     bool found = false;
 
-    if (delays->count == 0 || delays->count > LQ_MAX_BUCKETS_PER_QUEUE) {
+    if (delays->count == 0 || delays->count > LQ_MAX_BUCKETS_PER_QUEUE ||
+        delays->millis[0] !=
+            clamp(delays->millis[0], LQ_RETRY_BACKOFF_MILLIS) ||
+        longest != clamp(longest, LQ_MAX_RETRY_BACKOFF_MILLIS)) {
         return false;
     }
     puzzle.entry.retry_backoff_millis = delays->millis[0];
@@ -204,13 +214,6 @@ bool lq_solve_backoff(const struct lq_delay_set *delays, struct lq_arena *arena,
         *entry = puzzle.entry;
     }
     return found;
-}
-
-static uint64_t clamp(uint64_t number, enum lq_entry_field field)
-{
-    const struct lq_key *const key = lq_key_of(field);
-
-    return lq_max(key->min, lq_min(number, key->max));
 }
 
 void lq_near_backoff(const struct lq_delay_set *delays, struct lq_entry *entry)
