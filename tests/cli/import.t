@@ -325,6 +325,19 @@ queue jobs.dlq
 policy p dlq message-ttl=86400000
 END
 
+knows 'a delay that no first attempt can have' \
+    'the nearest are 300000, 600000 ms' ' [queue:jobs]' <<END
+queue jobs $to=jobs.dlq
+queue jobs.dlq
+queue jobs.retry message-ttl=600000 $to=jobs
+END
+hasnt "$out" 'what it rejects' 'rejected messages were dead letters before, too'
+
+knows 'retries by rejection' "what it rejects will stay in 'jobs.dlq.v2'" <<END
+queue jobs $to=jobs.retry
+queue jobs.retry message-ttl=1000 $to=jobs
+END
+
 # declines NAME REASON LINE...: the queue 'q' of these lines gets no entry.
 declines() {
     local -r name=$1 reason=$2
@@ -340,6 +353,11 @@ declines 'a timer' "$timer 'cancel', which may have a consumer" \
 declines 'a timer by policy' "$timer 'orders.rejected'" 'exchange dlx fanout' 'queue q' \
     'queue orders.rejected' 'binding dlx - orders.rejected' \
     'policy p ^q$ message-ttl=9000 dead-letter-exchange=dlx'
+declines 'a timer with a TTL per message' "its dead letters would no longer reach 'cancel'" \
+    'exchange dlx direct' 'queue q dead-letter-exchange=dlx dead-letter-routing-key=cancel' \
+    'queue cancel' 'binding dlx cancel cancel'
+declines 'a policy for the new buckets' "policy 'p' would drop its retries by max-length" \
+    'queue q' "$wait" 'policy p retry max-length=10'
 declines 'dead letters for several queues' "its dead letters would no longer reach 'alerts'" \
     'exchange dlx fanout' 'queue q dead-letter-exchange=dlx' 'queue q.dlq' 'queue alerts' \
     'binding dlx - q.dlq' 'binding dlx - alerts'
@@ -363,6 +381,10 @@ has "$out" "not possible in v2: sync would delete a binding to 'shop'" \
 jq '(.queues[] | select(.name == "q")).auto_delete = true' rabbit.json >passing.json
 import passing.json
 has "$out" 'not possible in v2: it is transient or auto-delete' 'nor does a queue that deletes itself'
+jq '.policies = [{vhost: "/", name: "p", pattern: "^(a|shop)$", "apply-to": "exchanges",
+    priority: 0, definition: {"alternate-exchange": "rest"}}]' rabbit.json >alternate.json
+import alternate.json
+has "$out" 'exchange_name = q ; suggested' 'an alternate exchange counts by policy as by argument'
 
 # --- what frameworks declare ---------------------------------------------------
 

@@ -63,6 +63,7 @@ bool lq_import_can_share(const struct lq_queue_graph *graph,
     /* A further exchange is there for other queues, even if it has none now. */
     bool can = retry.count == 1 && !retry.partial &&
                !lq_router_passed(graph->router, 1) &&
+               !lq_router_alternate(graph->router, binding->source) &&
                !is_derived(binding->source);
 
     for (size_t i = 0; can && i < LQ_COUNT_OF(suffixes); ++i) {

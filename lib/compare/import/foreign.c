@@ -151,6 +151,8 @@ static void tell_dead(struct lq_import *import, struct lq_import_entry *entry,
                       const struct lq_station *station)
 {
     struct lq_arena *const arena = import->arena;
+    const struct lq_station *const next =
+        station->to->count > 0 ? lq_station_at(station->to, 0) : NULL;
 
     if (station->dead->count > 0) {
         lq_array_sort(station->dead, compare_stations);
@@ -177,6 +179,14 @@ static void tell_dead(struct lq_import *import, struct lq_import_entry *entry,
             *station->node->exchange
                 ? lq_format(arena, "exchange '%s'", station->node->exchange)
                 : "the default exchange");
+    }
+    /* So far they wait for a retry, or return at once. */
+    if (next && (next->use == LQ_USE_WAIT || next == station)) {
+        lq_import_remark(&entry->remarks, arena,
+                         "what it rejects will stay in "
+                         "'%s" LQ_DEAD_LETTER_QUEUE_SUFFIX
+                         "': its consumers must publish their retries",
+                         station->name);
     }
 }
 
@@ -357,7 +367,7 @@ static void note_policies(struct lq_import_entry *entry,
                           const struct lq_queue_graph *graph)
 {
     static const char *const suffixes[] = {LQ_DEAD_LETTER_QUEUE_SUFFIX, "",
-                                           ".retry.v2.1000ms"};
+                                           LQ_IMPORT_SOME_BUCKET};
     const size_t count =
         lq_queue_is(station->node, "quorum") ? LQ_COUNT_OF(suffixes) : 1;
 

@@ -3,7 +3,6 @@
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
-#include "core/model/schema.h"
 #include "core/routing/follow.h"
 #include "core/routing/keys.h"
 
@@ -54,10 +53,13 @@ static bool is_parking(const struct lq_hop *hop, const struct lq_hop *start)
                (origin->ttl < 0 || lq_node_is_consumed(origin) ||
                 node->named_after == origin);
     }
+    /* A key such as "cancel" is that of a timer with a TTL per message. */
+    const unsigned sign = origin->key ? lq_name_hints(origin->key) : route;
+
     return hop->previous == start && start->routing.count == 1 && !is_fed &&
            (!node->out || node->out->to == node) &&
            (lq_node_is_consumed(origin) ||
-            (origin->ttl < 0 && (route & LQ_HINT_DEAD)));
+            (origin->ttl < 0 && (sign & LQ_HINT_DEAD)));
 }
 
 /* Who would miss the dead letters that have this key; NULL: nobody. */
@@ -152,49 +154,48 @@ static bool has_retries(const struct lq_station *station)
     return station->waits->count > 0 || station->stepper;
 }
 
-/* The greatest value of a limit among the queues that keep its dead letters. */
-static uint64_t kept_so_far(const struct lq_station *station, const char *key)
+/* The greatest value of a limit among some of the queues that serve it. */
+static uint64_t kept_so_far(const struct lq_station *station,
+                            const struct lq_array *former, const char *key)
 {
     uint64_t most =
-        station->dead->count == 0 && has_retries(station) ? LQ_UNLIMITED : 0;
+        former->count == 0 && has_retries(station) ? LQ_UNLIMITED : 0;
 
-    for (size_t i = 0; i < station->dead->count; ++i) {
+    for (size_t i = 0; i < former->count; ++i) {
         const int64_t limit =
-            lq_queue_number(lq_station_at(station->dead, i)->node, key);
+            lq_queue_number(lq_station_at(former, i)->node, key);
 
         most = lq_max(most, limit < 0 ? LQ_UNLIMITED : (uint64_t)limit);
     }
     return most;
 }
 
-/* A policy under which the entry would keep fewer dead letters. */
+/* A policy under which the entry would keep fewer retries, or dead letters. */
 static const char *find_policy(const struct lq_queue_graph *graph,
-                               const struct lq_station *station)
+                               const struct lq_station *station, bool retries)
 {
-    const struct lq_queue_facts facts =
-        lq_import_facts(graph, station, LQ_DEAD_LETTER_QUEUE_SUFFIX);
-    const struct {
-        const char *key;
-        uint64_t least; /* a TTL that is accepted must not shorten a delay */
-    } limits[] = {
-        {"x-expires", LQ_UNLIMITED},
-        {"x-message-ttl",
-         has_retries(station) * lq_key_of(LQ_MAX_RETRY_BACKOFF_MILLIS)->max},
-        {"x-max-length", 0},
-        {"x-max-length-bytes", 0}};
+    static const char *const keys[] = {"x-expires", "x-message-ttl",
+                                       "x-max-length", "x-max-length-bytes"};
+    const struct lq_queue_facts facts = lq_import_facts(
+        graph, station,
+        retries ? LQ_IMPORT_SOME_BUCKET : LQ_DEAD_LETTER_QUEUE_SUFFIX);
+    const struct lq_array *const former =
+        retries ? station->waits : station->dead;
 
-    for (size_t i = 0; i < LQ_COUNT_OF(limits); ++i) {
-        const char *const key = limits[i].key;
-        const struct lq_setting limit = lq_setting_of(&facts, key);
+    for (size_t i = 0; i < LQ_COUNT_OF(keys); ++i) {
+        const struct lq_setting limit = lq_setting_of(&facts, keys[i]);
 
+        /* nothing keeps the new queues in use, so any expiry deletes them */
         if (limit.policy &&
-            (uint64_t)limit.number <
-                lq_max(limits[i].least, kept_so_far(station, key))) {
+            (i == 0 ||
+             (uint64_t)limit.number < kept_so_far(station, former, keys[i]))) {
             return lq_format(
                 graph->arena,
-                "policy '%s' would drop its dead letters by %s; "
-                "keep the policy off '%s" LQ_DEAD_LETTER_QUEUE_SUFFIX "'",
-                limit.policy->name, key + 2, station->name);
+                "policy '%s' would drop its %s by %s; keep the policy off "
+                "'%s%s'",
+                limit.policy->name, retries ? "retries" : "dead letters",
+                keys[i] + 2, station->name,
+                retries ? ".retry.v2.*" : LQ_DEAD_LETTER_QUEUE_SUFFIX);
         }
     }
     return NULL;
@@ -227,7 +228,11 @@ const char *lq_import_harm(const struct lq_queue_graph *graph,
     const char *why = find_cut(graph, node);
 
     why = why ? why : find_setting(graph, node);
-    why = why ? why : find_policy(graph, station);
+    why = why ? why : find_policy(graph, station, false);
+    /* lilyq's policy takes the place of that of a quorum bucket */
+    if (!why && retries && !lq_queue_is(node, "quorum")) {
+        why = find_policy(graph, station, true);
+    }
     if (why || !lq_queue_is(node, "classic")) {
         return why;
     }

@@ -4,6 +4,9 @@
 
 #include "compare/import/station.h"
 
+/* The suffix of a bucket that stands for all of them under policies. */
+#define LQ_IMPORT_SOME_BUCKET ".retry.v2.1000ms"
+
 /*
  * Why the queue must get no entry: a consumer may lose its dead letters, or its
  * messages would be less safe. NULL: it may get one. The text is not printable

@@ -227,7 +227,10 @@ static void add_timer(struct world *world, const struct lq_live_queue *work)
         add_queue(world, lq_format(world->arena, "new-%s", work->name),
                   PICK(world, suffixes));
 
-    set_ttl(world, timer, 60000);
+    /* otherwise each message brings its own */
+    if (!one_in(world, 3)) {
+        set_ttl(world, timer, 60000);
+    }
     subscribe(world, timer);
     lead(world, timer, work);
 }
