@@ -66,6 +66,15 @@ def their_topic_exchange_takes_a_pattern(test, kind):
     assert arrives(test, "order.paid")
 
 
+def their_lost_dead_letters_do_not_hide_a_key(test, command, exchange_type, key):
+    their_events(test, exchange_type)
+    test.vhost.channel.queue_declare("theirs", durable=True, arguments={
+        "x-dead-letter-exchange": "events", "x-dead-letter-routing-key": "order.failed"})
+    team = Team(test)
+    file = write(team, subscriber("definitions", key))
+    assert refusal(team, command_line(command, file), "LQ044") == ["--ignore", "LQ044:jobs"]
+
+
 def a_missing_exchange_has_no_type(test, kind, command):
     team = Team(test)
     result = team.run(*command_line(command, write(team, subscriber(kind, "order.*"))),
@@ -123,6 +132,8 @@ CASES = [
     *((their_type_refuses_a_key, kind, *row) for kind in KINDS for row in (
         ("apply", "direct", "order.*"), ("sync", "direct", "#"), ("sync", "topic", "order*"))),
     *((their_topic_exchange_takes_a_pattern, kind) for kind in KINDS),
+    (their_lost_dead_letters_do_not_hide_a_key, "apply", "topic", "order*"),
+    (their_lost_dead_letters_do_not_hide_a_key, "sync", "direct", "order.*"),
     *((a_missing_exchange_has_no_type, kind, command)
       for kind in KINDS for command in ("apply", "sync")),
     (a_comment_accepts_a_key_in_every_command,),

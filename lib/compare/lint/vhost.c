@@ -352,6 +352,7 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
     lq_array_init(&lint->findings, sizeof(struct lq_lint_finding));
     lq_array_init(&lint->shared, sizeof(struct lq_lint_finding));
     lq_map_init(&lint->faulty_exchanges, graph->arena);
+    lq_map_init(&lint->named_keys, graph->arena);
     lint->reported =
         lq_alloc_array(graph->arena, graph->count, sizeof(*lint->reported));
     if (!lint->reported) {

@@ -46,6 +46,8 @@ struct lq_vhost_lint {
     struct lq_map exchanges; /* struct lq_exchange of `input`, on first use */
     /* Dead-letter and alternate exchanges that have a finding, as a set. */
     struct lq_map faulty_exchanges;
+    /* The set of "EXCHANGE\nKEY" for the patterns that LQ047 has named. */
+    struct lq_map named_keys;
     /* The policies in force for queues that dead-letter; made on first use. */
     struct lq_map routing_policies;
     size_t compared_names; /* with patterns of keys, so far */

@@ -73,14 +73,15 @@ void lq_vhost_check_published(struct lq_vhost_lint *lint)
     }
 }
 
-/* Reports a binding whose key is an lq_key_misfit() for that reason. */
+/* Reports a binding whose key is an lq_key_misfit(), unless LQ047 has. */
 static void report_misfit(struct lq_vhost_lint *lint,
                           const struct lq_binding *binding, const char *why)
 {
     struct lq_arena *const arena = lint->graph->arena;
 
-    /* LQ047 has named the key or the exchange */
-    if (!binding || lq_map_get(&lint->faulty_exchanges, binding->source)) {
+    if (!binding ||
+        lq_map_get(&lint->named_keys, lq_joined(arena, binding->source, "\n",
+                                                binding->routing_key))) {
         return;
     }
     const bool has_node = !binding->to_exchange &&

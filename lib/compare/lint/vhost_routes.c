@@ -43,7 +43,7 @@ static const char *exchange_text(struct lq_arena *arena,
                   : text;
 }
 
-static const char *why_unroutable(const struct lq_vhost_lint *lint,
+static const char *why_unroutable(struct lq_vhost_lint *lint,
                                   const struct lq_queue_node *node,
                                   struct lq_routing_key lost)
 {
@@ -67,6 +67,12 @@ static const char *why_unroutable(const struct lq_vhost_lint *lint,
     const char *const wildcard =
         lq_router_literal_wildcard(graph->router, node->exchange, lost);
     if (wildcard) {
+        /* an error at another team's queue does not stop the files' binding */
+        if (!lint->planned || lint->planned[node - graph->nodes]) {
+            lq_map_keep(&lint->named_keys,
+                        lq_joined(graph->arena, node->exchange, "\n", wildcard),
+                        node);
+        }
         return lq_format(graph->arena,
                          "%s is direct, so its binding '%s' is no wildcard and "
                          "does not match %s",
