@@ -150,7 +150,10 @@ def subscriber_of_a_topic_exchange_takes_a_release(service):
 
     service.write(external(main_max_messages=20000))
     events = subscribe(service, "shop.order.*")
+    earlier = set(former.confirmed)
     service.lilyq("migrate", "--live", "--yes")
+    # as lilyq-live(7) says, a message that arrives while the bindings move is delivered twice
+    meanwhile = set(former.confirmed) - earlier
     service.start_publisher(events).start_traffic()
     check_service(service)  # both patterns are bound until the sync
     consumers = lily.running(service.consumers)
@@ -164,7 +167,8 @@ def subscriber_of_a_topic_exchange_takes_a_release(service):
              if queue == lily.CREATED and not source.startswith("lilyq.migrate.")}
     assert bound == {("orders", lily.CREATED), ("events", "shop.order.*")}, bound
     done = sorted(each["n"] for each in service.attempts() if each["outcome"] == "done")
-    assert done == sorted(number for each in service.publishers for number in each.confirmed), done
+    assert set(done) == {number for each in service.publishers for number in each.confirmed}, done
+    assert all(done.count(number) <= 1 + (number in meanwhile) for number in done), done
 
 
 def follow_example(service, example):
