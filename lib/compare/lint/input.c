@@ -29,8 +29,7 @@ struct lint_input {
     struct lq_array general;   /* those that name no vhost */
     struct lq_array of_sections; /* for lint_entries(): lint/sections.h */
     const struct lq_live *state; /* `before` or `after` of the request */
-    /* For the files alone: shows the types of other teams' exchanges; or NULL
-     */
+    /* Gives a lint of the files the types of others' exchanges; or NULL. */
     const struct lq_live *broker;
 };
 
