@@ -59,6 +59,12 @@ for stored in "$releases"/*/synced; do
         # Later steps hold their options, but for one that speaks of the present moment.
         repeated=("${options[@]}")
         [[ $name == 2a377984 || $case == exchange ]] || repeated=()
+        if [[ $case == exchange ]]; then # its patterns would stop matching
+            run "$lilyq" sync --steps "$case/steps.json" "${repeated[@]}" "$case/new.json"
+            like "$status $err" '^4 .*--ignore LQ044.*nothing was changed' \
+                'saved steps accept no error of lint'
+            repeated+=(--ignore LQ044)
+        fi
         finishes 'the saved steps are taken' --steps "$case/steps.json" "${repeated[@]}"
         run "$lilyq" sync --steps "$case/steps.json" "${options[@]}" "$case/new.json"
         exits 0 'and can be taken again, with the options of their dry run'

@@ -7,7 +7,8 @@
  *    nothing that this finding is about.
  * 3. It is about the spelling of a name or key that the broker has.
  * 4. It is about a binding that the broker has, with a key that does not fit
- *    the present type of its exchange either.
+ *    the present type of its exchange either, or which an unfinished
+ *    replacement of that exchange has yet to restore.
  */
 #include "compare/lint/introduced.h"
 
@@ -169,8 +170,13 @@ static bool has_misfit(struct present_errors *present,
     if (!binding.to_exchange) {
         binding.destination = former_name(after, binding.destination);
     }
-    return lq_binding_index_has(&present->bindings, &binding) != LQ_LIVE_NO &&
-           lq_key_misfit(&present->judge, binding.source, binding.routing_key);
+    if (lq_binding_index_has(&present->bindings, &binding) != LQ_LIVE_NO &&
+        lq_key_misfit(&present->judge, binding.source, binding.routing_key)) {
+        return true;
+    }
+    /* a refusal would leave an exchange missing whose replacement has begun */
+    binding.source = lq_backup_name(binding.source, present->ids.arena);
+    return lq_binding_index_has(&present->bindings, &binding) == LQ_LIVE_YES;
 }
 
 static bool is_present(struct present_errors *present,
