@@ -75,7 +75,7 @@ void lq_import_set_main(struct lq_import_entry *entry,
 void lq_import_set_limit(struct lq_import_entry *entry,
                          enum lq_entry_field field, const char *text)
 {
-    lq_import_set(entry, field, text ? text : "9223372036854775807",
+    lq_import_set(entry, field, text ? text : LQ_GREATEST_BOUND_TEXT,
                   text ? NULL : "no limit");
 }
 
