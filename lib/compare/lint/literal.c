@@ -122,17 +122,16 @@ static void warn_setting(struct literal_warnings *warnings,
 {
     const char *const text =
         describe(&lq_keys[key], broker, warnings->diags->arena);
-    /* comments are looked up by the place of an entry */
-    const struct lq_entry line = {
-        .place = {.file = broker->place.file, .line = broker->lines[key]}};
+    const struct lq_place place = {.file = broker->place.file,
+                                   .line = broker->lines[key]};
 
     /* Only names are shown. For other keys, the comment still counts as used.
      */
     if (text &&
-        !lq_ignores_reason(warnings->ignores, &line, LQ_FIELD_COUNT,
-                           LQ_LINT_NAME_AS_WRITTEN) &&
+        !lq_ignores_reason_at(warnings->ignores, &place,
+                              LQ_LINT_NAME_AS_WRITTEN) &&
         (key == LQ_BROKER_KEY_vhost || key == LQ_BROKER_KEY_username)) {
-        warn_once(warnings, &line.place,
+        warn_once(warnings, &place,
                   broker->environment ? "the environment's" : "[broker]", text,
                   false);
     }
