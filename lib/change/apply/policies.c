@@ -4,6 +4,7 @@
 #include "core/json/parse.h"
 #include "core/model/violations.h"
 #include "core/state/planned.h"
+#include "messages/transfer/policy_wait.h"
 
 #include <string.h>
 
@@ -293,6 +294,33 @@ static enum lq_status delete_handovers(const struct lq_policy_job *job,
     return status;
 }
 
+/* Waits for the existing queues whose TTL a write changes. */
+static enum lq_status await_ttls(const struct lq_policy_job *job,
+                                 const struct lq_policy_write *write)
+{
+    struct lq_array names = {.item_size = sizeof(const char *)};
+
+    for (size_t i = 0; i < write->objects.count; ++i) {
+        const struct lq_affected *const object =
+            lq_affected_at(&write->objects, i);
+
+        for (const struct lq_candidate *at = object->candidates; at->write;
+             ++at) {
+            const struct lq_queue_facts facts = lq_facts_under(object, at);
+
+            if (at->write == write && at->is_new &&
+                facts.target != LQ_TARGET_EXCHANGE &&
+                lq_setting_of(&facts, "x-message-ttl").number !=
+                    lq_setting_of(&object->facts, "x-message-ttl").number) {
+                lq_array_add(&names, &object->name, job->diags->arena);
+            }
+        }
+    }
+    return lq_arena_status(
+        job->diags->arena,
+        lq_policies_await(job->client, names.items, names.count));
+}
+
 static enum lq_status set_all(struct lq_policy_job *job,
                               struct write_range range, struct lq_diags *errors)
 {
@@ -302,6 +330,9 @@ static enum lq_status set_all(struct lq_policy_job *job,
         status = lq_client_is_stopped(job->client)
                      ? LQ_REFUSED
                      : set(job, index_at(job, i), errors);
+        if (status == LQ_OK && job->order.writes) {
+            status = await_ttls(job, job->order.writes[i]);
+        }
     }
     return status;
 }
