@@ -165,7 +165,7 @@ void lq_migrate_advise_apply(const struct lq_migrate_job *job)
             return;
         }
         differs |= item->why != NULL;
-        is_starved |= item->live[LQ_TEMPORARY] && !queue->down;
+        is_starved |= item->is_starved && !queue->down;
     }
     if (is_starved && !lq_is_partitioned(&job->cluster.partition)) {
         lq_warning(job->session->diags, NULL,

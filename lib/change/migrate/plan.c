@@ -281,11 +281,16 @@ static const struct lq_queue *under_name(const struct lq_queue *queue,
 static void add_replaced(struct planner *planner, struct lq_replaced *item)
 {
     const struct lq_inbound *const routes = item->routes.items;
+    /* the broker may hide the bindings of a queue that is down */
+    const bool may_hide =
+        item->live[LQ_TEMPORARY] && item->live[LQ_TEMPORARY]->down;
 
     item->is_on_trial =
         lq_former_queue(NULL, item->live[LQ_TEMPORARY], planner->arena);
     for (size_t i = 0; i < item->routes.count; ++i) {
         item->is_on_trial &= routes[i].bound[LQ_TEMPORARY];
+        item->is_starved |= !routes[i].bound[LQ_ORIGINAL] &&
+                            (routes[i].bound[LQ_TEMPORARY] || may_hide);
         item->was_bound_twice |=
             routes[i].bound[LQ_ORIGINAL] && routes[i].bound[LQ_TEMPORARY];
     }

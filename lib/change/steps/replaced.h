@@ -116,7 +116,8 @@ struct lq_replaced {
      * routes. */
     bool is_on_trial;
     bool was_bound_twice; /* both holders were found with one route */
-    bool is_polled; /* it has workers that use basic.get, and no consumer */
+    bool is_starved; /* it was found without a route that the other may have */
+    bool is_polled;  /* it has workers that use basic.get, and no consumer */
     bool gets_rejects_by_name; /* a companion, from a queue with consumers */
     bool renames;  /* LQ_TEMPORARY is the queue under its old name */
     bool reverted; /* differs, but stays: a rollback */

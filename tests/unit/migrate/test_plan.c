@@ -1,5 +1,6 @@
 #include "change/migrate/plan.h"
 
+#include "change/migrate/migrate.h"
 #include "compare/findings/compare.h"
 #include "plan/v2/plan.h"
 
@@ -519,6 +520,50 @@ static void goes_back_to_the_former_plan_half_way(void **state)
     }
 }
 
+static void advises_an_apply_only_if_the_queue_lacks_a_route(void **state)
+{
+    static const struct {
+        bool bound[LQ_HOLDER_COUNT];
+        bool down[LQ_HOLDER_COUNT];
+        bool advises;
+    } rows[] = {
+        {.bound = {true, false}}, /* after a rollback */
+        {.bound = {true, true}},
+        {.bound = {false, true}, .advises = true},
+        {.bound = {false, false}},
+        /* the bindings of a queue that is down may be hidden */
+        {.bound = {false, false}, .down = {false, true}, .advises = true},
+        {.bound = {true, false}, .down = {false, true}},
+        {.bound = {false, true}, .down = {true, false}},
+    };
+    static const char *const names[] = {"q", "q" LQ_TEMPORARY_SUFFIX};
+    struct fixture *const fixture = *state;
+    const struct lq_entry entry = entry_at(1, "q");
+    struct lq_session session = {.diags = &fixture->diags};
+    struct lq_migration_input input = {.live = &session.live, .no_lock = true};
+
+    assert_int_equal(lq_plan_build(&entry, 1, &fixture->diags, &input.plan),
+                     LQ_OK);
+    for (size_t i = 0; i < LQ_COUNT_OF(rows); ++i) {
+        struct lq_migrate_job job = {.session = &session};
+        const size_t warnings = fixture->diags.items.count;
+
+        lq_live_init(&session.live, "/", &fixture->arena);
+        for (size_t k = 0; k < LQ_HOLDER_COUNT; ++k) {
+            mirror_other_queue(&session.live, names[k])->down = rows[i].down[k];
+            if (rows[i].bound[k]) {
+                (void)mirror_other_binding(&session.live, entry.exchange_name,
+                                           entry.routing_key, names[k]);
+            }
+        }
+        assert_int_equal(
+            lq_migration_plan(&input, &fixture->arena, &job.migration), LQ_OK);
+        lq_migrate_advise_apply(&job);
+        assert_int_equal(fixture->diags.items.count - warnings,
+                         rows[i].advises);
+    }
+}
+
 static void keeps_the_bindings_of_others(void **state)
 {
     static const struct lq_binding topic = {
@@ -619,6 +664,7 @@ int main(void)
         TEST(keeps_what_former_plans_bound),
         TEST(is_safe_after_every_prefix_of_any_change),
         TEST(goes_back_to_the_former_plan_half_way),
+        TEST(advises_an_apply_only_if_the_queue_lacks_a_route),
         TEST(keeps_the_bindings_of_others),
         TEST(does_without_the_ways_of_a_move_that_was_killed),
         TEST(leaves_bindings_of_queues_that_stay_alone),
