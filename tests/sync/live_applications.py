@@ -1,6 +1,6 @@
 """Applications that declare their queues, hold messages or publish by name.
 
-Runs these cases and those of live_cases.py, live_entries.py and live_switches.py, and prints TAP.
+Runs these cases and those of the other files live_*.py, and prints TAP.
 """
 
 import contextlib
@@ -18,6 +18,7 @@ from harness.fixture import entry, run_cases
 from harness.messages import Ledger
 from harness.migrations import DECLARE, DELETE, UNBIND, binding, definitions, queue, run, type_of
 
+import live_answers
 import live_cases
 import live_entries
 import live_switches
@@ -678,4 +679,5 @@ if broker.version() >= (3, 13):
     CASES += [(switches_the_default_type, "kept"), (switches_the_default_type, "taken back")]
 
 if __name__ == "__main__":
-    raise SystemExit(run_cases(live_entries.CASES + live_switches.CASES + live_cases.CASES + CASES))
+    raise SystemExit(run_cases(live_entries.CASES + live_switches.CASES + live_cases.CASES +
+                               live_answers.CASES + CASES))

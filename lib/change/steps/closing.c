@@ -13,19 +13,28 @@
 #define SUBSCRIBE_MILLIS 2000 /* for a client that is back to consume */
 #define POLL_MILLIS 500
 #define COUNT_POLL_MILLIS 100
-#define STATISTICS_MILLIS 6000 /* their default interval, and some slack */
+#define LATE_MILLIS                                                            \
+    15000 /* in which a list may add a connection that it lacked */
 #define CLOCK_SKEW_MILLIS 5000 /* assumed between lilyq and the broker */
 
+/* Without `*is_found`, the connection has gone, or the API lacks it so far. */
 static enum lq_status close_one(struct lq_session *session, const char *name,
-                                const char *text)
+                                const char *text, bool *is_found)
 {
     struct lq_arena *const arena = session->diags->arena;
+    struct lq_response response = {.status = 0};
 
     lq_hooks_notice(session->hooks,
                     lq_format(arena, "closing %s", lq_shown(arena, text)));
-    return lq_management_remove(
+    const enum lq_status status = lq_management_delete(
         session->management,
-        lq_format(arena, "connections/%s", lq_url_encode(arena, name)));
+        lq_format(arena, "connections/%s", lq_url_encode(arena, name)),
+        &response);
+
+    *is_found = response.status != 404;
+    return status == LQ_OK && *is_found
+               ? lq_management_accept(session->management, &response)
+               : status;
 }
 
 enum lq_status lq_close_connections(struct lq_session *session,
@@ -36,6 +45,7 @@ enum lq_status lq_close_connections(struct lq_session *session,
 
     for (size_t i = 0; i < closings->count && status == LQ_OK; ++i) {
         const struct lq_closing *const closing = lq_array_pointer(closings, i);
+        bool is_found = false;
 
         closed->text = i > 0 ? lq_format(session->diags->arena, "%s, %s",
                                          closed->text, closing->text)
@@ -43,7 +53,11 @@ enum lq_status lq_close_connections(struct lq_session *session,
         lq_map_keep(&closed->clients, closing->client, closing);
         closed->closed_at = closed->closed_at > 0 ? closed->closed_at
                                                   : (uint64_t)lq_unix_millis();
-        status = close_one(session, closing->name, closing->text);
+        status = close_one(session, closing->name, closing->text, &is_found);
+        if (!is_found) {
+            lq_array_add(&closed->early, &closing->name,
+                         closed->connections.arena);
+        }
     }
     return status;
 }
@@ -66,7 +80,7 @@ enum lq_status lq_close_cancelled(struct lq_session *session,
 
         status = lq_closing_is_safe(session, name, &closes);
         if (closes) {
-            status = close_one(session, name, text);
+            status = close_one(session, name, text, &closes);
         } else if (status == LQ_OK) {
             lq_warning(session->diags, NULL,
                        "cannot safely close %s, so restart its application",
@@ -130,7 +144,10 @@ enum lq_status lq_note_connections(struct lq_session *session,
     struct lq_arena *const arena = session->diags->arena;
     const bool are_early =
         closed->connections.count > 0 || closed->earlier_at > 0;
+    /* if the first lists have failed, only note_late() can tell what is new */
+    const bool lists = are_early || closed->noted_at == 0;
 
+    closed->noted_at = (uint64_t)lq_unix_millis();
     closed->connections.arena = closed->clients.arena = arena;
     closed->early.item_size = sizeof(const char *);
     for (size_t i = 0; closings && i < closings->count; ++i) {
@@ -139,8 +156,9 @@ enum lq_status lq_note_connections(struct lq_session *session,
         lq_closed_add_user(closed, closing->user);
     }
     enum lq_status status =
-        note_listed(session, closed, "connections", are_early);
-    for (size_t i = 0; i < closed->users.count && status == LQ_OK; ++i) {
+        lists ? note_listed(session, closed, "connections", are_early) : LQ_OK;
+    for (size_t i = 0; lists && i < closed->users.count && status == LQ_OK;
+         ++i) {
         status = note_of_user(session, closed,
                               lq_array_pointer(&closed->users, i), are_early);
     }
@@ -163,11 +181,7 @@ enum lq_status lq_is_client_blocked(struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
     json_t *list = NULL;
-    const enum lq_status status = lq_management_json(
-        session->management,
-        lq_format(arena, "vhosts/%s/connections",
-                  lq_url_encode(arena, session->connection.vhost)),
-        LQ_JSON_IF_ANY, &list);
+    const enum lq_status status = lq_connections_list(session, &list);
 
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const json_t *const connection = json_array_get(list, i);
@@ -179,20 +193,33 @@ enum lq_status lq_is_client_blocked(struct lq_session *session,
 }
 
 /*
- * Reads a connection that a list has named. 4.3 tells its client only with the
- * next statistics, so this waits. `*out` is NULL if `until` comes first.
+ * Notes the early connections that the lists of lq_note_connections() have
+ * lacked. Only the broker's clock tells them from those that came afterwards.
  */
-static enum lq_status await_details(struct lq_session *session,
-                                    const char *name, uint64_t until,
-                                    json_t **out)
+static enum lq_status note_late(struct lq_session *session,
+                                struct lq_closed *closed)
 {
-    struct lq_poll poll =
-        lq_poll_of(session, lq_millis_until(until), LQ_POLL_MILLIS);
-    enum lq_status status = LQ_OK;
+    struct lq_arena *const lasting = closed->connections.arena;
+    const uint64_t since =
+        closed->earlier_at > 0 ? closed->earlier_at : closed->closed_at;
+    json_t *list = NULL;
+    const enum lq_status status =
+        (uint64_t)lq_unix_millis() < closed->noted_at + LATE_MILLIS
+            ? lq_connections_list(session, &list)
+            : LQ_OK;
 
-    while (lq_poll_next(&poll, &status)) {
-        status = lq_ask_about(session, "connections", name, out);
-        poll.is_done = *out != NULL;
+    for (size_t i = 0; i < json_array_size(list); ++i) {
+        const json_t *const item = json_array_get(list, i);
+        const char *name = lq_json_get_text(item, "name", "");
+        const uint64_t opened = lq_count_in(item, "connected_at").value;
+
+        if (!lq_map_get(&closed->connections, name) && opened >= since &&
+            opened <= closed->noted_at &&
+            has_returned(closed, since, item, session->diags->arena)) {
+            name = lq_format(lasting, "%s", name);
+            lq_map_keep(&closed->connections, name, name);
+            lq_array_add(&closed->early, &name, lasting);
+        }
     }
     return status;
 }
@@ -203,13 +230,14 @@ enum lq_status lq_returned_find(struct lq_session *session,
     enum lq_status status = closed->earlier_at > 0
                                 ? lq_note_connections(session, closed, NULL)
                                 : LQ_OK;
-    const uint64_t until = lq_now_millis() + STATISTICS_MILLIS;
+    const uint64_t until = lq_now_millis() + LQ_DETAILS_MILLIS;
 
+    status = status == LQ_OK ? note_late(session, closed) : status;
     for (size_t i = 0; i < closed->early.count && status == LQ_OK; ++i) {
         json_t *found = NULL;
 
-        status = await_details(session, lq_array_pointer(&closed->early, i),
-                               until, &found);
+        status = lq_connection_find(
+            session, lq_array_pointer(&closed->early, i), until, &found);
         if (has_returned(closed, closed->earlier_at, found,
                          session->diags->arena)) {
             lq_array_add(out, &found, session->diags->arena);
@@ -236,13 +264,14 @@ enum lq_status lq_close_early(struct lq_session *session,
     const bool spares = is_consumed && closed->may_be_at_work;
     struct lq_consumers consumers = {.listed.count = 0};
     struct lq_arena *const arena = session->diags->arena;
-    const char **const names = closed->early.items;
-    enum lq_status status = LQ_OK;
 
     if (!session->surveyed || lq_now_millis() < closed->early_due) {
         return LQ_OK;
     }
-    if (spares) {
+    enum lq_status status = note_late(session, closed);
+    const char **const names = closed->early.items;
+
+    if (status == LQ_OK && spares) {
         status = lq_consumers_list(session, &consumers);
     }
     for (size_t i = closed->early.count; i-- > 0 && status == LQ_OK;) {
@@ -263,7 +292,10 @@ enum lq_status lq_close_early(struct lq_session *session,
                 lq_format(
                     arena,
                     "connection '%s' again: it was back before its queues",
-                    lq_json_get_text(found, "user_provided_name", names[i])));
+                    lq_json_get_text(found, "user_provided_name", names[i])),
+                &closes);
+        }
+        if (closes) {
             closed->trial_began_at = lq_now_millis();
             names[i] = names[--closed->early.count];
         }

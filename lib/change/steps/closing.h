@@ -18,7 +18,10 @@ static inline bool lq_hides_standby(const struct lq_queue *queue)
     return queue && lq_queue_is_quorum(queue) && lq_is_single_active(queue);
 }
 
-/* Closes each struct lq_closing *, and notes it in `closed`. */
+/*
+ * Closes each struct lq_closing *, and notes it in `closed`, after
+ * lq_note_connections(). One that the API does not find counts as early.
+ */
 enum lq_status lq_close_connections(struct lq_session *session,
                                     struct lq_closed *closed,
                                     const struct lq_array *closings) LQ_CHECK;
@@ -59,9 +62,9 @@ enum lq_status lq_is_client_blocked(struct lq_session *session,
 
 /*
  * To be called while consumers are missing. Closes each early connection of a
- * client that was closed before, once, and lets the trial begin again. If the
- * awaited queue `is_consumed`, it spares a connection that `may_be_at_work` and
- * has a consumer.
+ * client that was closed before, once, even if the API lists it late, and lets
+ * the trial begin again. If the awaited queue `is_consumed`, it spares a
+ * connection that `may_be_at_work` and has a consumer.
  */
 enum lq_status lq_close_early(struct lq_session *session,
                               struct lq_closed *closed,

@@ -242,7 +242,7 @@ enum lq_status lq_cancelled_find(struct lq_session *session,
         json_t *found = NULL;
 
         if (name) {
-            status = lq_ask_about(session, "connections", name, &found);
+            status = lq_connection_find(session, name, 0, &found);
         }
         if (lq_json_text_is(found, "vhost", session->connection.vhost)) {
             lq_array_add(out, &found, session->diags->arena);

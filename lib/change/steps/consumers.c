@@ -24,6 +24,41 @@ enum lq_status lq_ask_about(struct lq_session *session, const char *list,
         LQ_JSON_IF_ANY, out);
 }
 
+enum lq_status lq_connections_list(struct lq_session *session, json_t **out)
+{
+    struct lq_arena *const arena = session->diags->arena;
+
+    return lq_management_json(
+        session->management,
+        lq_format(arena, "vhosts/%s/connections",
+                  lq_url_encode(arena, session->connection.vhost)),
+        LQ_JSON_IF_ANY, out);
+}
+
+enum lq_status lq_connection_find(struct lq_session *session, const char *name,
+                                  uint64_t until, json_t **out)
+{
+    struct lq_poll poll =
+        lq_poll_of(session, lq_millis_until(until), LQ_POLL_MILLIS);
+    enum lq_status status = LQ_OK;
+
+    while (lq_poll_next(&poll, &status)) {
+        json_t *list = NULL;
+
+        status = lq_ask_about(session, "connections", name, out);
+        if (status == LQ_OK && !*out) {
+            status = lq_connections_list(session, &list);
+        }
+        for (size_t i = 0; i < json_array_size(list); ++i) {
+            if (lq_json_text_is(json_array_get(list, i), "name", name)) {
+                *out = json_array_get(list, i);
+            }
+        }
+        poll.is_done = *out != NULL;
+    }
+    return status;
+}
+
 enum lq_status lq_consumers_list(struct lq_session *session,
                                  struct lq_consumers *out)
 {
@@ -35,7 +70,9 @@ enum lq_status lq_consumers_list(struct lq_session *session,
         .listed.item_size = sizeof(struct lq_listed_consumer),
         .closings.item_size = sizeof(struct lq_closing *),
         .by_name.arena = session->diags->arena,
-        .unconnected.arena = session->diags->arena};
+        .unconnected.arena = session->diags->arena,
+        .is_known = list != NULL,
+        .details_due = lq_now_millis() + LQ_DETAILS_MILLIS};
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const json_t *const item = json_array_get(list, i);
         const json_t *const channel = json_object_get(item, "channel_details");
@@ -87,6 +124,7 @@ uint64_t lq_consumers_of(const struct lq_consumers *consumers,
 /*
  * Adds a connection, and refuses if the user may not close it. The `details` of
  * a consumer, or NULL, serve if the API does not show the connection itself.
+ * They lack the client's name, so no later connection counts as that client's.
  */
 static enum lq_status add_closing(struct lq_session *session, const char *name,
                                   const json_t *details,
@@ -97,7 +135,8 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
     struct lq_closing *const closing = lq_alloc(arena, sizeof(*closing));
     const char *lack = NULL;
     json_t *found = NULL;
-    enum lq_status status = lq_ask_about(session, "connections", name, &found);
+    enum lq_status status = lq_connection_find(
+        session, name, details ? consumers->details_due : 0, &found);
     const json_t *const shown = found ? found : details;
     const char *const user = lq_json_get_text(shown, "user", "?");
     const char *const label =
@@ -113,7 +152,7 @@ static enum lq_status add_closing(struct lq_session *session, const char *name,
                       user, lq_json_get_text(shown, "peer_host", "?"),
                       json_integer_value(json_object_get(shown, "peer_port"))),
         .user = user,
-        .client = lq_client_of(shown, arena),
+        .client = lq_client_of(found, arena),
         .queues = "",
         .item = item,
         .label = label};
@@ -384,17 +423,23 @@ const char *lq_client_of(const json_t *connection, struct lq_arena *arena)
 enum lq_status lq_closing_is_safe(struct lq_session *session,
                                   const char *connection, bool *out)
 {
-    struct lq_consumers consumers;
+    struct lq_consumers consumers = {.is_known = false};
+    struct lq_poll poll =
+        lq_poll_of(session, LQ_DETAILS_MILLIS, LQ_POLL_MILLIS);
     const char *busy = NULL;
-    enum lq_status status = lq_consumers_list(session, &consumers);
+    enum lq_status status = LQ_OK;
 
+    while (lq_poll_next(&poll, &status)) {
+        status = lq_consumers_list(session, &consumers);
+        poll.is_done = consumers.is_known;
+    }
     session->busy = &busy;
     status = status == LQ_OK
                  ? add_closing(session, connection, NULL, NULL, &consumers)
                  : status;
     status = status == LQ_OK ? check_dependents(session, &consumers) : status;
     session->busy = NULL;
-    *out = status == LQ_OK && !busy;
+    *out = status == LQ_OK && consumers.is_known && !busy;
     for (size_t i = 0; i < consumers.listed.count; ++i) {
         const struct lq_listed_consumer *const at =
             lq_array_at(&consumers.listed, i);

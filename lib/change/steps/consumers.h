@@ -11,6 +11,9 @@
     "connections cannot be closed: that needs the tag administrator, and a "   \
     "broker that collects metrics"
 
+/* For the API to show a connection: the interval of statistics, and slack. */
+#define LQ_DETAILS_MILLIS 6000
+
 /* A consumer. Its texts are the broker's, and live in the session's arena. */
 struct lq_listed_consumer {
     const char *queue;
@@ -50,6 +53,9 @@ struct lq_consumers {
     struct lq_map by_name;    /* the same */
     struct lq_map
         unconnected; /* set of queues: a consumer shows no connection */
+    bool is_known;   /* the API has answered with a list */
+    uint64_t
+        details_due; /* lq_now_millis() by which it shows their connections */
 };
 
 /*
@@ -79,10 +85,22 @@ enum lq_status lq_closings_find(struct lq_session *session,
 
 /*
  * Reads "/api/LIST/NAME"; `*out` is NULL if the API does not show it. Returns
- * as lq_management_get(), and so do the next two.
+ * as lq_management_get(), and so do the next four.
  */
 enum lq_status lq_ask_about(struct lq_session *session, const char *list,
                             const char *name, json_t **out) LQ_CHECK;
+
+/* Reads the vhost's connections, with their details; `*out` may be NULL. */
+enum lq_status lq_connections_list(struct lq_session *session,
+                                   json_t **out) LQ_CHECK;
+
+/*
+ * Reads a connection that another answer has named. The API may show it only
+ * with the next statistics, so this asks for it and for the list, up to `until`
+ * of lq_now_millis(), and at least once. `*out` is NULL if neither has it.
+ */
+enum lq_status lq_connection_find(struct lq_session *session, const char *name,
+                                  uint64_t until, json_t **out) LQ_CHECK;
 
 /*
  * Whether the statistics show that each consumer of a queue has work: a full

@@ -43,6 +43,7 @@ struct lq_closed {
     struct lq_map connections; /* set of names: seen since the first attempt */
     struct lq_array
         early;          /* const char *: opened before the last attempt ended */
+    uint64_t noted_at;  /* lq_unix_millis() of lq_note_connections(); or 0 */
     uint64_t early_due; /* lq_now_millis() when to look at those next */
     uint64_t
         earlier_at;     /* lq_unix_millis() of an earlier run's closing; or 0 */

@@ -138,8 +138,8 @@ static enum lq_status count_shovel(struct lq_session *session,
         json_t *connection = NULL;
 
         if (lq_str_equal(at->queue, queue->name)) {
-            status = lq_ask_about(session, "connections", at->connection,
-                                  &connection);
+            status =
+                lq_connection_find(session, at->connection, 0, &connection);
             const bool is_shovel = lq_has_prefix(
                 lq_json_get_text(
                     json_object_get(connection, "client_properties"),
