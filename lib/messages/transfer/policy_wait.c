@@ -33,8 +33,18 @@ static enum lq_status await_queue(const struct lq_client *client,
             !(found || totals.listed)) {
             return status;
         }
-        if (lq_now_millis() > until || lq_client_is_stopped(client)) {
+        if (lq_client_is_stopped(client)) {
             return LQ_REFUSED;
+        }
+        if (lq_now_millis() > until) {
+            /* the write of a policy passes over a queue that is only listed */
+            if (!found) {
+                lq_warning(client->diags, NULL,
+                           "on this broker, a queue misses the policies that "
+                           "change while its node is down; once the node runs, "
+                           "set and delete any other policy to renew them");
+            }
+            return LQ_LOST;
         }
         lq_sleep(PAUSE_MILLIS);
     }
@@ -58,9 +68,8 @@ enum lq_status lq_policies_await(const struct lq_client *client,
             status == LQ_OK ? await_queue(client, queues[i], &all) : status;
         if (status != LQ_OK) {
             lq_error(diags, NULL,
-                     "queue '%s' has not answered since the change of its "
-                     "policy, so the changes that rely on it were not made; "
-                     "check that its node runs, and run this command again",
+                     "queue '%s' does not answer, so the changes that rely on "
+                     "its policy were not made; check that its node runs",
                      queues[i]);
             break;
         }

@@ -18,8 +18,8 @@
 /*
  * Returns once each of these queues that exists has the policies that the
  * client has set or deleted. Needs only the management API, and sends nothing
- * without queues. LQ_OK; LQ_REFUSED if a queue stays unavailable, or after a
- * stop; otherwise as lq_management_json(). Errors go to the client's diags.
+ * without queues. LQ_OK, LQ_LOST (a queue stays unavailable), or as
+ * lq_management_json(). Errors go to the client's diags.
  */
 enum lq_status lq_policies_await(const struct lq_client *client,
                                  const char *const *queues,
