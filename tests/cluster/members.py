@@ -13,6 +13,7 @@ from harness.nodes import LOG_ENTRIES, VICTIM, follow_advice, on_node, signal_vi
 
 import deletions
 import hidden
+import late_policies
 import partitions
 from before import before
 from deletions import stop_member
@@ -428,6 +429,7 @@ CASES = (
     partitions.trusts_no_node_that_is_cut_off,
     partitions.moves_nothing_to_a_queue_that_only_a_minority_knows,
     partitions.refuses_to_migrate_without_disk_space,
+    late_policies.binds_a_delay_queue_only_once_it_has_its_ttl,
 )
 SLOW_CASES = (
     names_the_apply_that_serves_consumers_after_a_kill,
@@ -446,6 +448,7 @@ SLOW_CASES = (
     deletions.deletes_and_checks_the_next_queue_in_one_round_trip,
     deletions.checks_members_again_after_a_slow_answer_about_the_nodes,
     rolls_back_through_another_node_when_its_own_is_killed,
+    late_policies.binds_no_delay_queue_whose_node_has_stopped,
 )
 
 

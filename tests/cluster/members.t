@@ -1,8 +1,9 @@
 #!/bin/bash
 #
 # plan, apply, diff, migrate, prune and rehearse on three nodes, with all of them
-# and without one. The cases are in members.py, deletions.py, hidden.py and
-# partitions.py. Arguments name the cases to run; --slow chooses the slow cases.
+# and without one. The cases are in members.py, deletions.py, hidden.py,
+# late_policies.py and partitions.py. Arguments name the cases to run; --slow
+# chooses the slow cases.
 
 cluster_size=3
 # shellcheck disable=SC2034 # for node.sh
