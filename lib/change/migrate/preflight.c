@@ -422,6 +422,19 @@ enum lq_status lq_preflight_successors(struct lq_session *session,
     return status;
 }
 
+/*
+ * Whether a move will add to what a queue holds, or trust what an earlier run
+ * has left in it. The move of any other backlog counts for itself.
+ */
+static bool is_inherited(const struct lq_flows *flows, const char *queue)
+{
+    const struct lq_replaced *const item =
+        lq_map_get(&flows->migration->replaced_index, queue);
+
+    return item ? item->live[LQ_TEMPORARY] || item->renames
+                : lq_is_temporary(queue);
+}
+
 /* Whether the counts may still change in the migration's favour. */
 static bool should_read_again(const struct lq_flows *flows,
                               const struct lq_depth *depths, uint64_t elapsed)
@@ -439,6 +452,8 @@ static bool should_read_again(const struct lq_flows *flows,
         }
         doubtful |= !depth->api_only && !depth->fresh &&
                     depth->consumers == 0 && depth->total.value > depth->ready;
+        doubtful |= depth->is_doubted && depth->consumers == 0 &&
+                    is_inherited(flows, depth->queue);
         doubtful |= is_deleted && depth->unacked.value > 0 &&
                     (!depth->classic || elapsed < CONSUMER_MILLIS);
     }
@@ -488,7 +503,9 @@ static void take_depth(struct lq_session *session, const struct lq_flows *flows,
     queue->counted = depth->total.known;
     queue->consumers = depth->consumers;
     backlog->held = depth->held.value;
-    if (backlog->is_deleted && depth->consumers > 0) {
+    if (depth->is_doubted && !depth->total.known) {
+        (void)lq_refuse_leaderless(session, queue->name);
+    } else if (backlog->is_deleted && depth->consumers > 0) {
         (void)lq_session_refuse(
             session, "queue '%s' has %s: stop %s until everything is done%s",
             queue->name, lq_counted(arena, depth->consumers, "consumer"),

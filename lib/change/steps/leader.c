@@ -128,29 +128,27 @@ enum lq_status lq_leader_check(struct lq_session *session,
         ++led;
     }
     session->missed_leader |= led < count;
-    if (status != LQ_OK || led == count) {
-        return status;
-    }
-    return lq_session_refuse(
-        session,
-        "queue '%s' has no leader, so nobody knows what it holds: start all "
-        "nodes that it is on ('rabbitmq-queues quorum_status' shows them); if "
-        "they are all running, see lilyq-diff(7)",
-        queues[led]);
+    return status != LQ_OK || led == count
+               ? status
+               : lq_refuse_leaderless(session, queues[led]);
 }
 
 enum lq_status lq_leader_ask(struct lq_session *session, const char *queue,
                              bool *is_leaderless)
 {
     struct lq_queue_stats stats = {.ready = 0};
+    struct lq_depth depth = lq_depth_of(queue);
     size_t led = 1;
     enum lq_status status = lq_queue_stats_read(session, queue, &stats);
 
-    if (status == LQ_OK && stats.exists && !lq_stats_are_proven(&stats)) {
+    if (status == LQ_OK && stats.ready > 0 && session->surveyed) {
+        status = lq_depth_wait(session, &depth, 1, LQ_DEPTH_LED);
+    } else if (status == LQ_OK && stats.exists &&
+               !lq_stats_are_proven(&stats)) {
         led = 0;
         status = count_led(session, &queue, 1, &led);
     }
-    *is_leaderless = status == LQ_OK && led == 0;
+    *is_leaderless = status == LQ_OK && (led == 0 || depth.is_doubted);
     return status;
 }
 

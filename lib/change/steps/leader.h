@@ -1,6 +1,6 @@
 /*
  * Quorum queues and their leaders. One without a leader looks empty, whatever
- * it holds.
+ * it holds, or has an outdated count: see transfer/depth.h.
  */
 #ifndef LQ_STEPS_LEADER_H
 #define LQ_STEPS_LEADER_H
@@ -35,7 +35,7 @@ enum lq_status lq_leader_restore(struct lq_session *session,
 
 /*
  * Finds out whether a quorum queue exists without a leader, which is no error
- * here. The status of lq_queue_stats_read(), or of a new connection.
+ * here. The status of lq_depth_wait(), or of a new connection.
  */
 enum lq_status lq_leader_ask(struct lq_session *session, const char *queue,
                              bool *is_leaderless) LQ_CHECK;

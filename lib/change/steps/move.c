@@ -324,6 +324,10 @@ static bool doubts_zero(const struct lq_move *move)
 static enum lq_status attempt(struct lq_move *move, struct lq_drain *drain)
 {
     struct lq_session *const session = move->execution->session;
+    /* note_earlier() has counted it, perhaps before it had a leader */
+    const bool doubts_count =
+        move->is_counted && move->inherits && move->moved_through &&
+        move->source->earlier > 0 && move->step->type != LQ_CLASSIC;
     enum lq_status status = LQ_OK;
 
     *drain = (struct lq_drain){
@@ -336,6 +340,7 @@ static enum lq_status attempt(struct lq_move *move, struct lq_drain *drain)
         .follower = move->follower,
         .may_fill = true,
         .doubts_zero = doubts_zero(move),
+        .doubts_count = doubts_count,
         .is_classic =
             move->step->kind == LQ_STEP_MOVE && move->step->type == LQ_CLASSIC,
         .is_recounted = move->is_grouped,
@@ -349,6 +354,9 @@ static enum lq_status attempt(struct lq_move *move, struct lq_drain *drain)
     }
     if (status == LQ_OK) {
         status = lq_drain_run(drain);
+    }
+    if (doubts_count && !drain->doubts_count) {
+        move->source->earlier = lq_min(move->source->earlier, drain->found);
     }
     move->moved += drain->moved;
     move->dropped += drain->dropped;

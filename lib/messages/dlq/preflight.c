@@ -587,24 +587,26 @@ static void check_target(struct lq_dlq_job *job,
 }
 
 /*
- * A quorum queue without a leader answers a declare with 0. Where a wrong
- * length would push messages out, the management API must confirm it.
+ * A quorum queue without a leader has a count of 0, or an old one. Where a
+ * wrong length would push messages out, the management API must confirm it.
  */
 static enum lq_status confirm_length(struct lq_dlq_job *job,
                                      struct lq_target_queue *target)
 {
     const struct lq_queue_limits *const limits = &target->info.limits;
+    const bool has_answered = lq_stats_are_proven(&target->info.stats);
     struct lq_depth depth = lq_depth_of(target->queue);
     enum lq_status status = LQ_OK;
 
-    if (!target->node || lq_stats_are_proven(&target->info.stats) ||
-        !limits->quorum || !limits->drops_head ||
+    if (!target->node || !limits->quorum || !limits->drops_head ||
         (limits->messages == LQ_UNLIMITED && limits->bytes == LQ_UNLIMITED)) {
         return LQ_OK;
     }
-    status = lq_depth_wait(&job->session, &depth, 1, LQ_DEPTH_DECIDED);
-    target->info.stats.ready = depth.total.value;
-    if (status == LQ_OK && !depth.total.known) {
+    status = lq_depth_wait(&job->session, &depth, 1,
+                           has_answered ? LQ_DEPTH_LED : LQ_DEPTH_DECIDED);
+    target->info.stats.ready = has_answered ? depth.ready : depth.total.value;
+    if (status == LQ_OK &&
+        (has_answered ? depth.is_doubted : !depth.total.known)) {
         REFUSE(job, NULL,
                "queue '%s' drops its oldest messages when full, and its length "
                "is unknown: try again when it has a leader",

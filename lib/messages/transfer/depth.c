@@ -103,6 +103,17 @@ static enum lq_status refuse_uncounted(struct lq_session *session,
         queue, LQ_COUNT_PATIENCE_MILLIS / 1000);
 }
 
+enum lq_status lq_refuse_leaderless(struct lq_session *session,
+                                    const char *queue)
+{
+    return lq_session_refuse(
+        session,
+        "queue '%s' has no leader, so nobody knows what it holds: start all "
+        "nodes that it is on ('rabbitmq-queues quorum_status' shows them); if "
+        "they are all running, see lilyq-diff(7)",
+        queue);
+}
+
 enum lq_status lq_queue_stats_read_all(struct lq_session *session,
                                        const char *const *queues, size_t count,
                                        struct lq_queue_stats *out)
@@ -294,8 +305,16 @@ void lq_depth_update(struct lq_depth *depth,
                      const struct lq_queue_totals *totals,
                      const struct lq_queue_stats *stats, uint64_t now)
 {
-    const bool known = totals->messages.known;
     const uint64_t visible = totals->ready.value + totals->unacked.value;
+
+    depth->doubted_at = depth->is_doubted ? depth->doubted_at : now;
+    depth->is_doubted = stats->ready > 0 && totals->messages.known &&
+                        totals->messages.value + visible == 0 &&
+                        !totals->classic && !depth->only_ready;
+    const bool known =
+        totals->messages.known &&
+        (!depth->is_doubted ||
+         now < depth->doubted_at + LQ_QUORUM_LAG_MILLIS + SETTLE_MILLIS);
 
     if (!stats->exists) {
         *depth = (struct lq_depth){.queue = depth->queue,
@@ -407,7 +426,11 @@ static bool meets(const struct lq_depth *depth, enum lq_depth_goal goal,
     const bool occupied = depth->ready > 0 || (depth->total.value > 0 &&
                                                depth->sampled_at >= began);
 
-    return depth->empty || (goal == LQ_DEPTH_FRESH ? depth->fresh : occupied);
+    if (goal == LQ_DEPTH_DECIDED) {
+        return depth->empty || occupied;
+    }
+    return !depth->is_doubted &&
+           (goal == LQ_DEPTH_LED || depth->empty || depth->fresh);
 }
 
 enum lq_status lq_depth_wait(struct lq_session *session,
@@ -449,7 +472,7 @@ enum lq_status lq_depth_count(struct lq_session *session,
         const struct lq_depth *const at = &depths[i];
 
         waits |= !at->fresh && (proves || at->api_only || !at->total.known ||
-                                at->total.value > at->ready);
+                                at->is_doubted || at->total.value > at->ready);
     }
     if (status == LQ_OK && waits) {
         status = lq_depth_wait(session, depths, count, LQ_DEPTH_FRESH);
@@ -463,7 +486,8 @@ const char *lq_depth_text(const struct lq_depth *depth, struct lq_arena *arena)
 {
     const char *const total = lq_counted(arena, depth->total.value, "message");
 
-    if (depth->total.value == 0 && !depth->empty) {
+    if ((depth->total.value == 0 && !depth->empty) ||
+        (depth->is_doubted && !depth->total.known)) {
         return "an unknown number of messages";
     }
     if (!depth->total.known) {

@@ -6,6 +6,10 @@
  * the statistics database, so they need no metrics collector and do not depend
  * on collect_statistics_interval. A classic queue answers at once; a quorum
  * queue updates its totals every 5 seconds.
+ *
+ * A quorum queue whose node has started again counts what it had last saved,
+ * which may be too much or too little, until it has a leader. Only a leader
+ * writes totals, so they are 0 till then: see `is_doubted` of struct lq_depth.
  */
 #ifndef LQ_TRANSFER_DEPTH_H
 #define LQ_TRANSFER_DEPTH_H
@@ -35,11 +39,18 @@ struct lq_queue_stats {
     uint64_t consumers;
 };
 
-/* Whether the queue itself has answered: one without a leader gives zeros. */
+/*
+ * Whether the queue itself has answered: the broker gives zeros for one that
+ * does not. That proves no leader, unless the caller's consumer is counted.
+ */
 static inline bool lq_stats_are_proven(const struct lq_queue_stats *stats)
 {
     return stats->ready > 0 || stats->consumers > 0;
 }
+
+/* Adds the error for a quorum queue without a leader. Returns LQ_REFUSED. */
+enum lq_status lq_refuse_leaderless(struct lq_session *session,
+                                    const char *queue);
 
 /* A queue whose node is down gives a 404 too, but it is not missing. */
 bool lq_is_missing_queue(const struct lq_answer *answer);
@@ -136,11 +147,17 @@ struct lq_depth {
     struct lq_count total; /* every state; never less than `ready` */
     bool fresh; /* the counts are known and younger than lq_depth_of() */
     bool empty; /* proven: missing, or no message in any state */
+    /*
+     * A quorum queue has ready messages, and its totals have none: they are
+     * new, or it has no leader. If that lasts, `total` becomes unknown.
+     */
+    bool is_doubted;
     /* Private. Times are those of lq_now_millis(). */
     struct lq_queue_totals totals;
     uint64_t since;       /* of lq_depth_of() */
     uint64_t active_at;   /* last seen with ready messages, or unavailable */
     uint64_t occupied_at; /* last seen with a message in any state */
+    uint64_t doubted_at;  /* since when `is_doubted` has held */
     uint64_t read_at;     /* start of the last reading; 0: none */
     uint64_t sampled_at;  /* `totals` are no older */
 };
@@ -165,7 +182,8 @@ enum lq_status lq_depth_read(struct lq_session *session,
                              struct lq_depth *depths, size_t count) LQ_CHECK;
 
 enum lq_depth_goal {
-    LQ_DEPTH_FRESH,  /* `fresh` */
+    LQ_DEPTH_LED,    /* not `is_doubted` */
+    LQ_DEPTH_FRESH,  /* that, and `fresh` */
     LQ_DEPTH_DECIDED /* `empty`, or known to hold a message */
 };
 

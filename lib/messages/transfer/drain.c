@@ -538,17 +538,30 @@ static enum lq_status consume(struct drain_round *round, bool *left)
 {
     const struct lq_mover_counts *const counts = &round->mover.counts;
     struct lq_drain *const drain = round->drain;
+    const uint64_t prefetch = round->mover.pace.window;
+    struct lq_queue_stats unsent = {.exists = false};
     enum lq_status status = subscribe(round);
 
     if (status != LQ_OK) {
         return status;
+    }
+    /* only a leader accepts a consumer, and it fills the prefetch at once */
+    if (drain->doubts_count) {
+        status = lq_queue_stats_read(round->session, drain->from, &unsent);
     }
     round->busy_at = lq_now_millis();
     round->checked_at = round->busy_at;
     lq_rescue_init(&round->rescue, round->session, &round->queue,
                    round->session->consumer);
     round->rescue.by_name = true;
+    if (status != LQ_OK) {
+        return lq_worse(status, unsubscribe(round, left));
+    }
     status = move(round);
+    if (drain->doubts_count) {
+        drain->found = unsent.ready + lq_min(round->received, prefetch);
+        drain->doubts_count = false;
+    }
     if (round->failure == LQ_OK) {
         explain(round);
     } else if (status == LQ_REFUSED) {

@@ -58,17 +58,19 @@ struct lq_drain {
     void *data;
     /* NULL: none. It needs `is_fed` and `doubts_zero`. */
     const struct lq_follower *follower;
-    bool may_fill;    /* LQ_DRAIN_FULL is LQ_REFUSED without an error */
-    bool is_fed;      /* messages keep arriving: end once the backlog stops
-                         shrinking */
-    bool doubts_zero; /* consume even if it counts 0: only a leader delivers */
-    bool is_classic;  /* the source is known to be a classic queue */
+    bool may_fill;     /* LQ_DRAIN_FULL is LQ_REFUSED without an error */
+    bool is_fed;       /* messages keep arriving: end once the backlog stops
+                          shrinking */
+    bool doubts_zero;  /* consume even if it counts 0: only a leader delivers */
+    bool doubts_count; /* count once subscribed; cleared when that is done */
+    bool is_classic;   /* the source is known to be a classic queue */
     /* The caller counts the source again, so a short backlog is enough. */
     bool is_recounted;
     const struct lq_queue_stats *count; /* of the source, just taken; or NULL */
     size_t window; /* 1 to LQ_DRAIN_WINDOW; 0: the latter */
     /* Results, valid whatever the status. */
     enum lq_drain_end end;
+    uint64_t found;    /* in the source at first, by that count */
     uint64_t moved;    /* confirmed by the target */
     uint64_t dropped;  /* by `prepare` */
     uint64_t nacked;   /* by the target, and left in the source */

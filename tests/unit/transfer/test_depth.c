@@ -82,6 +82,33 @@ static void unknown_is_never_zero(void **state)
     assert_false(is_empty(&depth, 61000, 0, 0));
 }
 
+static void a_count_that_no_totals_confirm_becomes_unknown(void **state)
+{
+    struct lq_depth depth = begin(false);
+
+    (void)state;
+    assert_false(is_empty(&depth, 0, 0, 1000));
+    assert_true(depth.is_doubted && depth.total.known);
+    assert_false(is_empty(&depth, 7000, 0, 1000));
+    assert_false(depth.fresh || depth.total.known);
+    assert_false(is_empty(&depth, 7200, 3, 3));
+    assert_false(depth.is_doubted);
+    assert_true(depth.fresh && depth.total.value == 3);
+}
+
+static void new_messages_are_no_reason_for_an_unknown_count(void **state)
+{
+    struct lq_depth classic = begin(true);
+    struct lq_depth quorum = begin(false);
+
+    (void)state;
+    assert_false(is_empty(&classic, 0, 0, 1) || classic.is_doubted);
+    assert_false(is_empty(&quorum, 0, 0, 1));
+    assert_false(is_empty(&quorum, 4000, 0, 0));
+    assert_false(is_empty(&quorum, 8000, 0, 1));
+    assert_true(quorum.fresh && quorum.total.known);
+}
+
 static void a_queue_that_reappears_needs_a_new_proof(void **state)
 {
     const struct lq_queue_stats missing = {.exists = false};
@@ -101,6 +128,8 @@ int main(void)
         cmocka_unit_test(a_changed_total_shows_the_tick),
         cmocka_unit_test(a_ready_message_restarts_the_proof),
         cmocka_unit_test(unknown_is_never_zero),
+        cmocka_unit_test(a_count_that_no_totals_confirm_becomes_unknown),
+        cmocka_unit_test(new_messages_are_no_reason_for_an_unknown_count),
         cmocka_unit_test(a_queue_that_reappears_needs_a_new_proof),
     };
 
