@@ -213,6 +213,23 @@ static enum lq_status unsubscribe(struct lq_browse *browse)
     return status;
 }
 
+/*
+ * The count before the first batch may be what a quorum queue had saved before
+ * a restart. Now a leader has answered, and only this consumer holds messages.
+ */
+static enum lq_status recount(struct lq_browse *browse)
+{
+    struct lq_queue_stats stats;
+    const enum lq_status status =
+        lq_queue_stats_read(browse->session, browse->queue->name, &stats);
+
+    if (stats.consumers == 1) {
+        browse->ready = (size_t)stats.ready + browse->looked;
+        browse->rescue.originals = browse->ready;
+    }
+    return status;
+}
+
 /* Reads a batch to its end. `*more` is false if the queue has run out. */
 static enum lq_status read_batch(struct lq_browse *browse, size_t size,
                                  bool *more)
@@ -232,6 +249,11 @@ static enum lq_status read_batch(struct lq_browse *browse, size_t size,
             lq_hooks_progress(hooks, browse->looked, browse->ready);
         }
         check_time(browse);
+    }
+    if (status == LQ_OK && browse->marks && browse->batches == 1 &&
+        browse->queue->rules.type == LQ_QUORUM &&
+        !browse->queue->single_active) {
+        status = recount(browse);
     }
     return status == LQ_OK ? unsubscribe(browse) : status;
 }
