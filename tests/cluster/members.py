@@ -9,7 +9,7 @@ import threading
 
 from harness import broker, relay, tap
 from harness.fixture import entry, failure_of, fixture
-from harness.nodes import LOG_ENTRIES, VICTIM, follow_advice, on_node, signal_victim
+from harness.nodes import LOG_ENTRIES, VICTIM, evaluate, follow_advice, on_node, signal_victim
 
 import deletions
 import hidden
@@ -80,6 +80,19 @@ def await_mirrors(test, count):
     path = f"queues/{test.vhost.name}/jobs"
     broker.wait_until(lambda: len(broker.api("GET", path).get("recoverable_slaves") or ()) == count,
                       "the statistics show the queue's mirrors")
+
+
+def await_elections(test):
+    """Wait until no quorum queue has its leader on the last node, which is down.
+
+    Till then, RabbitMQ 3.10 nacks a channel's first message for such a queue, and all its later
+    ones even after the election.
+    """
+    evaluate(1, f"""(fun Wait() ->
+        case [Queue || Queue <- rabbit_amqqueue:list(<<"{test.vhost.name}">>),
+                       {{_, '{NODE}'}} <- [amqqueue:get_pid(Queue)]] of
+            [] -> ok;
+            _ -> timer:sleep(100), Wait() end end)().""")
 
 
 def apply_mirrored(test, pattern):
@@ -183,6 +196,7 @@ def names_the_apply_that_serves_consumers_after_a_kill(test):
                            (refusal(RAISED, "--wait", "1s"), "the former file")):
             assert re.search(f"'lilyq apply' with .*{file};.* again", said), said
         test.run(QUORUM, "apply")
+        await_elections(test)  # the temporary queue is still bound, and its leader was killed
         test.fill(NUMBERS[10:])
         assert test.take() == NUMBERS[10:]
     finally:
