@@ -6,6 +6,7 @@ import sys
 import pika
 
 from harness import broker
+from harness.election import without_leader
 from harness.shop import AMQP, API, BOTH, run_cases, validate
 
 DISCARD = "dlq discard --dlq dead"
@@ -20,6 +21,16 @@ def put_with_ids(shop, ids):
 
 def take_ids(shop, queue):
     return "".join(properties.message_id for _, properties, _ in shop.take(queue))
+
+
+def exports_all_of_a_queue_that_had_no_leader(shop):
+    shop.declare("parked", queue_type="quorum")
+    shop.put(10, "parked")
+    for saved_count in 3, 1000:
+        with without_leader("parked", saved_count) as link:
+            url = f"amqp://{broker.setting('USER')}@{broker.HOST}:{link.port}/{shop.vhost.name}"
+            shop.run(f"dlq export --dlq parked --url {url} --spend-delivery",
+                     says="10 of 10 messages")
 
 
 def discards_a_selection_once(shop):
@@ -196,6 +207,7 @@ CASES = {
     selects_the_copies_of_its_dry_run: API,
     warns_of_a_read_beside_another_run: AMQP,
     rejects_a_selection_for_something_else: AMQP,
+    exports_all_of_a_queue_that_had_no_leader: AMQP,
     restores_a_replay_from_its_copy: AMQP,
     restores_only_what_was_replayed: AMQP,
     warns_of_restoring_a_killed_discard: AMQP,

@@ -38,6 +38,7 @@ Between lilyq and the broker:
 
     relay          a TCP relay that injects faults; shell scripts run it as a program
     frames         splits a stream into AMQP frames
+    election       gives the outdated count of a quorum queue without a leader
     lockstep       counts round trips
     marks          counts the messages that a dry run or a preview marks as redelivered
     writes         lists the write requests

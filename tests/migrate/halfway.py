@@ -1,47 +1,14 @@
 """What a run says that ends halfway, or resumes a killed run. states.py runs these cases."""
 
 import json
-import re
 import signal
-import struct
-import time
 
-from harness import broker, relay
+from harness import broker
+from harness.election import without_leader
 from harness.fixture import entry
 from harness.migrations import MOMENTS, TEMPORARY, definitions, interrupt, queue, run
 
 BUCKET = "jobs.retry.v2.300000ms"
-TEMPORARY_NAME = bytes([len(TEMPORARY)]) + TEMPORARY.encode()
-CONSUME_TEMPORARY = struct.pack(">HHH", 60, 20, 0) + TEMPORARY_NAME
-TEMPORARY_DECLARED = struct.pack(">HH", 50, 11) + TEMPORARY_NAME
-
-
-class Election:
-    """Ends so many seconds after the first count, or when somebody waits for the leader."""
-
-    def __init__(self, seconds):
-        self.seconds, self.ends_at = seconds, None
-
-    def is_over(self):
-        if self.ends_at is None:
-            self.ends_at = time.monotonic() + self.seconds
-        return time.monotonic() >= self.ends_at
-
-
-class SavedCount(relay.Link):
-    """Until it has a leader, the temporary queue counts the 1000 messages that it once had."""
-
-    def __init__(self, election):
-        self.election = election
-
-    def forward(self, side, data):
-        if side == relay.CLIENT and CONSUME_TEMPORARY in data:
-            self.election.ends_at = 0
-        if side == relay.SERVER and TEMPORARY_DECLARED in data and not self.election.is_over():
-            data = re.sub(re.escape(TEMPORARY_DECLARED) + b"....",
-                          lambda _: TEMPORARY_DECLARED + struct.pack(">I", 1000), data,
-                          flags=re.DOTALL)
-        super().forward(side, data)
 
 
 def line_with(result, words):
@@ -108,8 +75,8 @@ def kill_quorum_migration(test, request):
     return changed
 
 
-def resume_during(election, test, document, status=0):
-    with relay.Relay(broker.setting("PORT"), SavedCount, election) as link:
+def resume_during_election(test, document, seconds, status=0):
+    with without_leader(TEMPORARY, 1000, seconds) as link:
         return run(test, document, "migrate", "--wait", f"{broker.PATIENCE}s", status=status,
                    port=link.port)
 
@@ -117,16 +84,18 @@ def resume_during(election, test, document, status=0):
 def misses_no_message_of_a_source_without_a_leader(test):
     changed = kill_quorum_migration(test, MOMENTS["second unbind"])
     test.fill(range(5), "", TEMPORARY)
-    result = resume_during(Election(broker.PATIENCE), test, changed)
+    test.vhost.await_totals(lambda queues: any(each.get("messages") for each in queues),
+                            "the totals leave no doubt")
+    result = resume_during_election(test, changed, broker.PATIENCE)
     assert "lacks" not in result.stderr and test.take() == list(range(5)), result
 
 
 def waits_for_the_leader_of_a_target(test):
     changed = kill_quorum_migration(test, MOMENTS["first bind"])
     test.fill(range(5), "", "jobs")
-    result = resume_during(Election(10 * broker.PATIENCE), test, changed, status=4)
+    result = resume_during_election(test, changed, broker.PATIENCE, status=4)
     assert f"queue '{TEMPORARY}' has no leader" in result.stderr, result
-    result = resume_during(Election(3), test, changed)
+    result = resume_during_election(test, changed, 3)
     assert "1000 messages" not in result.stderr, result
     assert "lacks" not in result.stderr and test.take() == list(range(5)), result
 
