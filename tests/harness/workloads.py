@@ -67,7 +67,7 @@ def prune(test: Fixture, run: Callable[..., Figure], queues: int,
     removed = "".join(entry(name, retry_attempts=3, queue_type=queue_type)
                       for name in names_of(queues // ENTRY_QUEUES))
     old = save(test, "old.ini", kept + removed)
-    test.lilyq.require("apply", old)
+    test.lilyq.require("apply", "--no-policies", old)  # the deletions of queues are the work
     assert len(test.vhost.topology().queues) == len(wanted.queues) + queues
     figure = run("prune", "--yes", "--against", old, save(test, "new.ini", kept))
     found = test.vhost.topology()
