@@ -181,7 +181,7 @@ enum lq_status lq_is_client_blocked(struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
     json_t *list = NULL;
-    const enum lq_status status = lq_connections_list(session, &list);
+    const enum lq_status status = lq_connections_list(session, "", &list);
 
     for (size_t i = 0; i < json_array_size(list); ++i) {
         const json_t *const connection = json_array_get(list, i);
@@ -205,7 +205,7 @@ static enum lq_status note_late(struct lq_session *session,
     json_t *list = NULL;
     const enum lq_status status =
         (uint64_t)lq_unix_millis() < closed->noted_at + LATE_MILLIS
-            ? lq_connections_list(session, &list)
+            ? lq_connections_list(session, LQ_CLIENT_COLUMNS, &list)
             : LQ_OK;
 
     for (size_t i = 0; i < json_array_size(list); ++i) {

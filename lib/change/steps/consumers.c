@@ -24,14 +24,15 @@ enum lq_status lq_ask_about(struct lq_session *session, const char *list,
         LQ_JSON_IF_ANY, out);
 }
 
-enum lq_status lq_connections_list(struct lq_session *session, json_t **out)
+enum lq_status lq_connections_list(struct lq_session *session,
+                                   const char *query, json_t **out)
 {
     struct lq_arena *const arena = session->diags->arena;
 
     return lq_management_json(
         session->management,
-        lq_format(arena, "vhosts/%s/connections",
-                  lq_url_encode(arena, session->connection.vhost)),
+        lq_format(arena, "vhosts/%s/connections%s",
+                  lq_url_encode(arena, session->connection.vhost), query),
         LQ_JSON_IF_ANY, out);
 }
 
@@ -47,7 +48,7 @@ enum lq_status lq_connection_find(struct lq_session *session, const char *name,
 
         status = lq_ask_about(session, "connections", name, out);
         if (status == LQ_OK && !*out) {
-            status = lq_connections_list(session, &list);
+            status = lq_connections_list(session, LQ_CLIENT_COLUMNS, &list);
         }
         for (size_t i = 0; i < json_array_size(list); ++i) {
             if (lq_json_text_is(json_array_get(list, i), "name", name)) {

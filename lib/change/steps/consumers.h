@@ -14,6 +14,11 @@
 /* For the API to show a connection: the interval of statistics, and slack. */
 #define LQ_DETAILS_MILLIS 6000
 
+/* The query for what tells the client of a connection, without statistics. */
+#define LQ_CLIENT_COLUMNS                                                      \
+    "?columns=name,user,vhost,peer_host,peer_port,user_provided_name,"         \
+    "connected_at,client_properties.connection_name"
+
 /* A consumer. Its texts are the broker's, and live in the session's arena. */
 struct lq_listed_consumer {
     const char *queue;
@@ -90,9 +95,9 @@ enum lq_status lq_closings_find(struct lq_session *session,
 enum lq_status lq_ask_about(struct lq_session *session, const char *list,
                             const char *name, json_t **out) LQ_CHECK;
 
-/* Reads the vhost's connections, with their details; `*out` may be NULL. */
+/* Reads the vhost's connections; `query` may be "", and `*out` may be NULL. */
 enum lq_status lq_connections_list(struct lq_session *session,
-                                   json_t **out) LQ_CHECK;
+                                   const char *query, json_t **out) LQ_CHECK;
 
 /*
  * Reads a connection that another answer has named. The API may show it only
