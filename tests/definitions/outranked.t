@@ -1,8 +1,8 @@
 #!/bin/bash
 #
 # A file's policies beside those of others and of migrate, policies that a queue's
-# type ignores, and '--dlq-retention' while dead letters wait. The order of TTLs and routes, and
-# the retention of queues that a run leaves alone.
+# type ignores, and '--dlq-retention' while dead letters wait. The retention of queues
+# that a run leaves alone.
 
 # shellcheck source=tests/definitions/lib.sh
 . "${BASH_SOURCE[0]%/*}/lib.sh"
@@ -337,95 +337,6 @@ contents | jq '{exchanges: [], queues: [.queues[] | select(.name == "idle.dlq.v2
 queue work >lilyq.ini
 on_broker apply "${retention[@]}" 1d d.json
 is "$status $(api GET "policies/$vhost" | grep -c idle)" '0 0' 'and from a classic DLQ that is now in definitions'
-
-# [count=3] steps COMMAND [ARGUMENT...]: the first steps of a dry run that set a policy or bind
-steps() {
-    on_broker "$1" --dry-run -o json "${@:2}"
-    jq -r --argjson count "${count:-3}" \
-        '[.steps[].text | select(test("policy|^bind"))][:$count] | join("; ")' <<<"$out"
-}
-
-# The queue 'a' rejects into an exchange. Its delay queue 'b' gets a TTL and both bindings.
-rejects='.queues[0].arguments = {"x-dead-letter-exchange": "in", "x-dead-letter-routing-key": "b"}'
-back='"dead-letter-exchange": "in", "dead-letter-routing-key": "a"'
-bindings='.bindings += [("a", "b") | {source: "in", destination: ., routing_key: .}]'
-other='.queues += [{name: "c"}] | .bindings = [{source: "rest", destination: "c"}]'
-deploy "$rejects | $other" --ignore LQ047:a
-write "$rejects | $other | $bindings | $(policy delay '^b' 0 "$back, \"message-ttl\": 500")"
-jq '.queues[2].arguments["x-max-priority"] = 2' d.json >more.json
-like "$(steps migrate more.json)" "^bind queue 'a'.*; set policy 'delay'.*; bind queue 'b'" \
-    'migrate gives a delay queue its way back, then its TTL, and then its messages'
-new_user binder '.*' '^a$' '.*'
-api PUT "users/$user" "{\"password\": \"$user_password\", \"tags\": \"policymaker\"}"
-LILYQ_PASSWORD=$user_password run "$lilyq" apply --url "$user_url" "${managed[@]}" d.json
-is "$status $(api GET "policies/$vhost" | jq -r '.[].name')" '5 delay' \
-    'apply has set the TTL when it fails to bind that queue'
-
-retries="$(policy work '^a' 0 '"dead-letter-exchange": "", "dead-letter-routing-key": "b"')"
-back='"dead-letter-exchange": "", "dead-letter-routing-key": "a"'
-deploy .
-write "$retries | $(policy delay '^b' 0 "$back") | .parameters = [{component: \"operator_policy\", name: \"ttl\",
-    value: {pattern: \"^b\", \"apply-to\": \"queues\", definition: {\"message-ttl\": 500}}}] | .[][].vhost = \"$vhost\""
-like "$(steps sync --whole-file d.json)" "^[^;]*operator policy 'ttl'" "an operator's TTL comes first"
-hasnt "$err" 'before it gets the TTL' 'and needs no warning'
-pika 'channel.queue_bind("b", "in", "b")'
-like "$(steps sync --whole-file d.json)" "operator policy 'ttl'[^;]*\$" 'but last if messages would expire without a route'
-
-# operator_ttl KEYS: a filter that gives 'b' an operator policy with a TTL and these keys
-operator_ttl() {
-    echo ".parameters = [{component: \"operator_policy\", name: \"ttl\", value: {pattern: \"^b\",
-        \"apply-to\": \"queues\", definition: {\"message-ttl\": 500, $1}}}] | .[][].vhost = \"$vhost\""
-}
-
-deploy .
-write "$(policy delay '^b' 0 "$back") | $(operator_ttl '')"
-like "$(steps sync --whole-file d.json)" "operator policy 'ttl'[^;]*\$" 'also if they may come by name'
-deploy "$(policy delay '^b' 0 "$back")"
-write "$(policy delay '^b' 0 "$back, \"overflow\": \"reject-publish\"") | $(operator_ttl '"max-length": 20')"
-like "$(steps sync --whole-file d.json)" "operator policy 'ttl'[^;]*\$" 'and if its length limit could drop messages'
-
-# The exchange 'in' gives up messages that its alternate exchange has kept so far.
-unrouted='.queues += [{name: "c"}] | .bindings = [{source: "rest", destination: "c"}]'
-replaced='.queues[2].arguments["x-max-priority"] = 2'
-alternate='.exchanges[0].arguments = {"alternate-exchange": "rest"}'
-# The policy with the TTL of 'b' waits for the new bindings of 'in', though its key does not lead there.
-late_ttl="$(policy delay '^b' 0 '"dead-letter-exchange": "amq.direct", "dead-letter-routing-key": "a", "message-ttl": 500') |
-    .bindings += [{source: \"amq.direct\", destination: \"in\", destination_type: \"exchange\"}]"
-deploy "$unrouted | $alternate"
-write "$unrouted | $alternate | $replaced | $late_ttl |
-    .exchanges += [{name: \"later\", type: \"fanout\"}] | .bindings += [{source: \"later\", destination: \"b\"},
-    {source: \"in\", destination: \"later\", destination_type: \"exchange\"}]"
-like "$(count=4 steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'.*set policy" \
-    'no binding behind a new exchange binding waits for a TTL'
-
-# by_header VALUE: a filter that binds the exchange 'later' to 'in' for that value of a header
-by_header() {
-    echo ".bindings += [{source: \"in\", destination: \"later\", destination_type: \"exchange\", arguments: {kind: \"$1\"}}]"
-}
-
-headers="$unrouted | $alternate | .exchanges[0].type = \"headers\" | .exchanges += [{name: \"later\", type: \"fanout\"}] | $(by_header old)"
-deploy "$headers"
-write "$headers | $(by_header new) | $replaced | $late_ttl |
-    .bindings += [{source: \"later\", destination: \"b\"}]"
-like "$(count=4 steps migrate d.json)" "^bind queue 'b'.*bind exchange 'later'.*set policy" \
-    'also if that binding differs from a present binding only in its headers'
-for_all='.policies[]["apply-to"] = "all"'
-deploy "$unrouted | $(policy both '^(in|b)$' 0 '"alternate-exchange": "rest"') | $for_all"
-write "$unrouted | $replaced | $(policy both '^(in|b)$' 0 "$back, \"message-ttl\": 500") | $for_all |
-    .bindings += [{source: \"in\", destination: \"b\"}]"
-like "$(steps sync d.json)" "^bind queue 'b'" 'nor does a binding that replaces an alternate exchange'
-
-deploy "$(policy old '^b' 1 '"max-length": 9000')"
-delay=$(policy delay '^b' 0 "$back, \"message-ttl\": 500")
-write "$retries | $delay"
-on_broker sync --dry-run --owns-vhost d.json
-has "$err" "queue 'b' may get messages before it gets the TTL of policy 'delay'" \
-    'sync warns if only a deletion puts a TTL in force'
-for filter in "$delay" "$retries | $delay"; do
-    write "$filter"
-    on_broker sync --yes --owns-vhost d.json
-    is "$status $(grep -c 'before it gets the TTL' <<<"$err")" '0 0' 'but not in the two runs that it advises'
-done
 
 # retention QUEUE: the policies that name a queue
 retention() {

@@ -271,18 +271,16 @@ static enum lq_status guard_vhost(struct lq_apply_run *run,
         status = lq_policy_job_compare(
             policies, plan,
             request->options->policies ? &run->own_policies : NULL, live);
-        if (status == LQ_OK) {
-            status = lq_policy_job_plan(policies, plan, live);
-        }
-        }
-        lq_advance_operator_ttls(records, plan, live,
-                                 policies->after.arena ? &policies->after
-                                                       : live);
-        /* a sync checks its whole plan */
-        if (status == LQ_OK && !request->consent) {
-            status =
-                lq_policy_guard(policies, records, plan, live, &run->consent);
-        }
+    }
+    if (status == LQ_OK && !migrated) {
+        status = lq_policy_job_plan(policies, plan, live);
+        job->options.has_policies |= policies->order.count > 0;
+        report->policy_job = policies;
+    }
+    /* a sync checks its whole plan */
+    if (status == LQ_OK && !request->consent) {
+        status = lq_policy_guard(policies, plan, live, &run->consent);
+    }
     if (status == LQ_OK && policies->policies) {
         report->policies = policies->policies;
         report->policy_outcomes = policies->outcomes;
@@ -390,7 +388,8 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
                                .diags = run->diags,
                                .client = client,
                                .deletes_unplanned = run->request->owns_vhost,
-                               .is_sync = run->request->survey != NULL};
+                               .is_sync = run->request->survey != NULL,
+                               .records = records};
     status = client->management
                  ? lq_survey_read(run->survey, plan, &wants, &job->live)
                  : lq_lazy_connect(&client->amqp);
@@ -515,11 +514,7 @@ static bool can_use_amqp(struct lq_apply_run *run)
     return status == LQ_OK;
 }
 
-/*
- * Sets the policies that need no new route, declares the routes of the other
- * policies, sets those, and declares the rest. A route into a queue waits for
- * the policy that gives the queue its TTL.
- */
+/* Makes the writes of a vhost in the order of write_order.h. */
 static enum lq_status write_vhost(struct lq_apply_run *run,
                                   struct vhost_apply *job)
 {
@@ -539,18 +534,18 @@ static enum lq_status write_vhost(struct lq_apply_run *run,
         /* first, so that policies and queues do not go to different brokers */
         status = lq_lazy_connect(&client->amqp);
     }
-    if (policies->policies && (status == LQ_OK || status == LQ_LOST)) {
+    if (status == LQ_OK || status == LQ_LOST) {
         const enum lq_status set = lq_policy_job_set(policies);
 
         status = set == LQ_OK ? status : set;
     }
-    while (status == LQ_OK &&
-           policies->order.routes.written < policies->order.count) {
-        status = lq_job_declare(&job->topology, &policies->order.routes);
+    lq_job_assign_batches(&job->topology, &policies->order);
+    while (status == LQ_OK && policies->written < policies->order.count) {
+        status = lq_job_declare(&job->topology, policies->written);
         status = status == LQ_OK ? lq_policy_job_set_late(policies, 1) : status;
     }
     if (status == LQ_OK) {
-        status = lq_job_declare(&job->topology, NULL);
+        status = lq_job_declare(&job->topology, LQ_ALL_BATCHES);
     }
     job->topology.stages.broker = &client->amqp.broker;
     end_vhost(run, job, status);

@@ -50,41 +50,32 @@ static const char *name_of(const struct lq_request *request)
                                              : request->of.exchange->name;
 }
 
-/* Whether a queue, or the queue of a binding, is yet to get its TTL. */
-static bool awaits_ttl(const struct lq_request *request,
-                       const struct lq_policy_routes *routes)
+void lq_job_assign_batches(const struct lq_job *job,
+                           const struct lq_write_order *order)
 {
-    const struct lq_policy_write *write = NULL;
+    for (size_t i = 0; i < job->count; ++i) {
+        const struct lq_request *const at = &job->objects[i].request;
 
-    if (request->kind == LQ_DECLARE_QUEUE) {
-        write = lq_map_get(&routes->ttl_writes, request->of.queue->name);
-    } else if (request->kind == LQ_BIND_QUEUE &&
-               !request->of.binding->to_exchange) {
-        write =
-            lq_map_get(&routes->ttl_writes, request->of.binding->destination);
+        job->objects[i].batch =
+            at->kind == LQ_BIND_QUEUE
+                ? lq_batch_of_binding(order, at->of.binding)
+                : lq_batch_of(order, at->kind == LQ_DECLARE_QUEUE, name_of(at));
     }
-    return write && write->set_in > routes->written;
 }
 
-/* Whether an object of that kind is missing, and among `routes` if given. */
+/* Whether an object of that kind is missing, and in no later batch. */
 static bool is_due(const struct lq_job_object *object,
-                   enum lq_request_kind kind,
-                   const struct lq_policy_routes *routes)
+                   enum lq_request_kind kind, size_t batch)
 {
     return object->request.kind == kind && object->managed &&
-           object->outcome->result == LQ_NOT_DONE &&
-           (!routes ||
-            (lq_map_get(kind == LQ_DECLARE_QUEUE ? &routes->queues
-                                                 : &routes->exchanges,
-                        name_of(&object->request)) &&
-             !awaits_ttl(&object->request, routes)));
+           object->outcome->result == LQ_NOT_DONE && object->batch <= batch;
 }
 
 static bool any_is_due(const struct lq_job *job, enum lq_request_kind kind,
-                       const struct lq_policy_routes *routes)
+                       size_t batch)
 {
     for (size_t i = 0; i < job->count; ++i) {
-        if (is_due(&job->objects[i], kind, routes)) {
+        if (is_due(&job->objects[i], kind, batch)) {
             return true;
         }
     }
@@ -154,12 +145,12 @@ static enum lq_result result_of(const struct lq_job *job,
 
 /* Sends the declarations that are due, unless the broker has accepted them. */
 static enum lq_status send(struct lq_job *job, enum lq_request_kind kind,
-                           const struct lq_policy_routes *routes)
+                           size_t batch)
 {
     for (size_t i = 0; i < job->count; ++i) {
         struct lq_job_object *const at = &job->objects[i];
 
-        if (is_due(at, kind, routes) && at->answer.kind != LQ_DONE) {
+        if (is_due(at, kind, batch) && at->answer.kind != LQ_DONE) {
             lq_stages_add(&job->stages, at->request, &at->answer);
         }
     }
@@ -168,14 +159,13 @@ static enum lq_status send(struct lq_job *job, enum lq_request_kind kind,
 
 /* The first binding to a queue that is due, and has that reply code; or NULL.
  */
-static const struct lq_binding *
-find_binding(const struct lq_job *job, const struct lq_policy_routes *routes,
-             int code)
+static const struct lq_binding *find_binding(const struct lq_job *job,
+                                             size_t batch, int code)
 {
     for (size_t i = 0; i < job->count; ++i) {
         const struct lq_job_object *const at = &job->objects[i];
 
-        if (is_due(at, LQ_BIND_QUEUE, routes) && at->answer.code == code &&
+        if (is_due(at, LQ_BIND_QUEUE, batch) && at->answer.code == code &&
             !at->request.of.binding->to_exchange) {
             return at->request.of.binding;
         }
@@ -185,27 +175,27 @@ find_binding(const struct lq_job *job, const struct lq_policy_routes *routes,
 
 /* Declares the objects of one kind, and notes every outcome. */
 static enum lq_status declare_all(struct lq_job *job, enum lq_request_kind kind,
-                                  const struct lq_policy_routes *routes)
+                                  size_t batch)
 {
-    enum lq_status status = send(job, kind, routes);
+    enum lq_status status = send(job, kind, batch);
     const struct lq_binding *const not_found =
-        find_binding(job, routes, AMQP_NOT_FOUND);
+        find_binding(job, batch, AMQP_NOT_FOUND);
 
     /* A classic queue that the broker has placed on another node is declared
      * there, and this node may learn of it after declare-ok. */
     if (not_found && !job->stages.stopped &&
         (status == LQ_OK || status == LQ_REFUSED)) {
         for (size_t i = 0; i < job->count; ++i) {
-            job->stages.finished -= is_due(&job->objects[i], kind, routes) &&
+            job->stages.finished -= is_due(&job->objects[i], kind, batch) &&
                                     job->objects[i].answer.kind != LQ_DONE;
         }
         status = catch_up(job, not_found);
-        status = status == LQ_OK ? send(job, kind, routes) : status;
+        status = status == LQ_OK ? send(job, kind, batch) : status;
     }
     for (size_t i = 0; i < job->count; ++i) {
         struct lq_job_object *const at = &job->objects[i];
 
-        if (!is_due(at, kind, routes) || at->answer.kind == LQ_UNSENT) {
+        if (!is_due(at, kind, batch) || at->answer.kind == LQ_UNSENT) {
             continue;
         }
         if (at->answer.kind == LQ_DENIED) {
@@ -220,35 +210,35 @@ static enum lq_status declare_all(struct lq_job *job, enum lq_request_kind kind,
                                                              : status;
 }
 
-enum lq_status lq_job_declare(struct lq_job *job,
-                              const struct lq_policy_routes *routes)
+enum lq_status lq_job_declare(struct lq_job *job, size_t batch)
 {
-    const struct lq_binding *const unsent = find_binding(job, routes, 0);
-    const bool has_queues = any_is_due(job, LQ_DECLARE_QUEUE, routes);
+    const struct lq_binding *const unsent = find_binding(job, batch, 0);
+    const bool has_queues = any_is_due(job, LQ_DECLARE_QUEUE, batch);
     uint64_t declared_at = 0;
 
-    if (routes && !has_queues && !any_is_due(job, LQ_BIND_QUEUE, routes) &&
-        !any_is_due(job, LQ_DECLARE_EXCHANGE, routes)) {
+    if (batch != LQ_ALL_BATCHES && !has_queues &&
+        !any_is_due(job, LQ_BIND_QUEUE, batch) &&
+        !any_is_due(job, LQ_DECLARE_EXCHANGE, batch)) {
         return LQ_OK;
     }
     enum lq_status status = lq_stages_reserve(&job->stages, job->count);
 
     if (status == LQ_OK) {
-        status = declare_all(job, LQ_DECLARE_EXCHANGE, routes);
+        status = declare_all(job, LQ_DECLARE_EXCHANGE, batch);
     }
     /* a queue declared through a node that lacks a new policy never gets it */
     if (status == LQ_OK && job->options->has_policies && unsent) {
         status = catch_up(job, unsent);
     }
     if (status == LQ_OK) {
-        status = declare_all(job, LQ_DECLARE_QUEUE, routes);
+        status = declare_all(job, LQ_DECLARE_QUEUE, batch);
     }
     declared_at = lq_now_millis();
     if (status == LQ_OK) {
         find_unseen_bindings(job);
-        status = declare_all(job, LQ_BIND_QUEUE, routes);
+        status = declare_all(job, LQ_BIND_QUEUE, batch);
     }
-    return status == LQ_OK && (has_queues || !routes)
+    return status == LQ_OK && (has_queues || batch == LQ_ALL_BATCHES)
                ? lq_job_await_durable(job, declared_at)
                : status;
 }
@@ -258,7 +248,7 @@ static void leave_pending(const struct lq_job *job, enum lq_request_kind kind)
     for (size_t i = 0; i < job->count; ++i) {
         const struct lq_job_object *const at = &job->objects[i];
 
-        if (is_due(at, kind, NULL)) {
+        if (is_due(at, kind, LQ_ALL_BATCHES)) {
             at->outcome->result = at->unseen ? LQ_UNVERIFIED : LQ_PENDING;
         }
     }

@@ -4,6 +4,7 @@
 
 #include "broker/broker.h"
 #include "change/apply/topology.h"
+#include "change/apply/write_order.h"
 #include "compare/findings/finding.h"
 
 /* An exchange, queue or binding of a job. */
@@ -11,6 +12,7 @@ struct lq_job_object {
     struct lq_request request;  /* that declares it */
     struct lq_outcome *outcome; /* in the report */
     struct lq_answer answer;    /* to that request */
+    size_t batch;               /* as from lq_batch_of() */
     bool managed;               /* it is not external */
     bool unseen;                /* it may be there, though nothing shows it */
 };
@@ -77,12 +79,17 @@ void lq_job_deny(struct lq_job *job, const struct lq_request *request,
  */
 enum lq_status lq_job_compare(struct lq_job *job) LQ_CHECK;
 
+/* declare.c: gives each missing object its `batch`. */
+void lq_job_assign_batches(const struct lq_job *job,
+                           const struct lq_write_order *order);
+
+#define LQ_ALL_BATCHES SIZE_MAX
+
 /*
- * declare.c: declares what is missing; with `routes`, only what belongs to
- * those. LQ_REFUSED when a stop or a denial ends it; LQ_LOST; LQ_NOMEM.
+ * declare.c: declares what is missing, up to that batch. LQ_REFUSED when a stop
+ * or a denial ends it; LQ_LOST; LQ_NOMEM.
  */
-enum lq_status lq_job_declare(struct lq_job *job,
-                              const struct lq_policy_routes *routes) LQ_CHECK;
+enum lq_status lq_job_declare(struct lq_job *job, size_t batch) LQ_CHECK;
 
 /* declare.c: marks what is missing as pending. */
 void lq_job_leave_pending(struct lq_job *job);

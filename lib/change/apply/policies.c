@@ -2,6 +2,7 @@
 
 #include "broker/url.h"
 #include "core/json/parse.h"
+#include "core/model/names.h"
 #include "core/model/violations.h"
 #include "core/state/planned.h"
 #include "messages/transfer/policy_wait.h"
@@ -238,20 +239,23 @@ static size_t count_writes(const struct lq_policy_job *job)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < job->policies->count; ++i) {
+    for (size_t i = 0; job->policies && i < job->policies->count; ++i) {
         count += job->steps[i].need != LQ_POLICY_KEEP;
     }
     return count;
 }
 
-/* The index of the policy that is written at a position. */
+/* The index of the policy at a position; SIZE_MAX for an operator policy. */
 static size_t index_at(const struct lq_policy_job *job, size_t position)
 {
     size_t index = 0;
 
     if (job->order.writes) {
-        return (size_t)(job->order.writes[position]->wanted -
-                        job->policies->list);
+        const struct lq_policy_write *const write = job->order.writes[position];
+
+        return write->is_operator
+                   ? SIZE_MAX
+                   : (size_t)(write->wanted - job->policies->list);
     }
     while (job->steps[index].need == LQ_POLICY_KEEP || position-- > 0) {
         ++index;
@@ -279,7 +283,7 @@ static enum lq_status delete_handovers(const struct lq_policy_job *job,
         for (size_t i = range.first; i < range.end; ++i) {
             const size_t index = index_at(job, i);
 
-            if (job->steps[index].handover &&
+            if (index != SIZE_MAX && job->steps[index].handover &&
                 (least == SIZE_MAX || handover_priority(job, index) <
                                           handover_priority(job, least))) {
                 least = index;
@@ -294,46 +298,34 @@ static enum lq_status delete_handovers(const struct lq_policy_job *job,
     return status;
 }
 
-/* Waits for the existing queues whose TTL a write changes. */
-static enum lq_status await_ttls(const struct lq_policy_job *job,
-                                 const struct lq_policy_write *write)
+/* Waits for the queues whose policies the change after a write relies on. */
+static enum lq_status await_queues(const struct lq_policy_job *job,
+                                   size_t position)
 {
-    struct lq_array names = {.item_size = sizeof(const char *)};
+    const struct lq_array *const names =
+        job->order.writes ? &job->order.writes[position]->awaited : NULL;
 
-    for (size_t i = 0; i < write->objects.count; ++i) {
-        const struct lq_affected *const object =
-            lq_affected_at(&write->objects, i);
-
-        for (const struct lq_candidate *at = object->candidates; at->write;
-             ++at) {
-            const struct lq_queue_facts facts = lq_facts_under(object, at);
-
-            if (at->write == write && at->is_new &&
-                facts.target != LQ_TARGET_EXCHANGE &&
-                lq_setting_of(&facts, "x-message-ttl").number !=
-                    lq_setting_of(&object->facts, "x-message-ttl").number) {
-                lq_array_add(&names, &object->name, job->diags->arena);
-            }
-        }
-    }
-    return lq_arena_status(
-        job->diags->arena,
-        lq_policies_await(job->client, names.items, names.count));
+    return names ? lq_policies_await(job->client, names->items, names->count)
+                 : LQ_OK;
 }
 
-static enum lq_status set_all(struct lq_policy_job *job,
-                              struct write_range range, struct lq_diags *errors)
+static enum lq_status write_at(struct lq_policy_job *job, size_t position,
+                               struct lq_diags *errors)
 {
-    enum lq_status status = LQ_OK;
+    const size_t index = index_at(job, position);
 
-    for (size_t i = range.first; i < range.end && status == LQ_OK; ++i) {
-        status = lq_client_is_stopped(job->client)
-                     ? LQ_REFUSED
-                     : set(job, index_at(job, i), errors);
-        if (status == LQ_OK && job->order.writes) {
-            status = await_ttls(job, job->order.writes[i]);
-        }
+    if (lq_client_is_stopped(job->client)) {
+        return LQ_REFUSED;
     }
+    if (index != SIZE_MAX) {
+        return set(job, index, errors);
+    }
+    lq_management_tell(job->client->management, job->diags);
+    const enum lq_status status = lq_record_write(
+        job->records,
+        lq_map_get(&job->operators, job->order.writes[position]->wanted->name));
+
+    lq_management_tell(job->client->management, errors);
     return status;
 }
 
@@ -349,11 +341,17 @@ static enum lq_status write_policies(struct lq_policy_job *job,
     lq_diags_init(&errors, job->diags->arena);
     lq_management_tell(management, &errors);
     status = validates ? validate_all(job, &errors) : LQ_OK;
-    if (status == LQ_OK) {
-        status = set_all(job, range, &errors);
+    /* a classic queue that is down at the write may never get the policy */
+    for (size_t i = 0; validates && i < job->order.count && status == LQ_OK;
+         ++i) {
+        status = await_queues(job, i);
     }
-    if (status == LQ_OK && range.end == phase.end) {
-        status = delete_handovers(job, phase);
+    for (size_t i = range.first; i < range.end && status == LQ_OK; ++i) {
+        status = write_at(job, i, &errors);
+        if (status == LQ_OK && i + 1 == phase.end) {
+            status = delete_handovers(job, phase);
+        }
+        status = status == LQ_OK ? await_queues(job, i) : status;
     }
     lq_management_tell(management, job->diags);
     return status;
@@ -361,7 +359,8 @@ static enum lq_status write_policies(struct lq_policy_job *job,
 
 enum lq_status lq_policy_job_set(struct lq_policy_job *job)
 {
-    const size_t count = count_writes(job);
+    const size_t count =
+        job->order.writes ? job->order.count : count_writes(job);
     const struct write_range early = {
         0, job->order.writes ? job->order.early_count : count};
 
@@ -373,11 +372,10 @@ enum lq_status lq_policy_job_set(struct lq_policy_job *job)
 
 enum lq_status lq_policy_job_set_late(struct lq_policy_job *job, size_t count)
 {
-    struct lq_policy_order *const order = &job->order;
-    const struct write_range late = {order->early_count, order->count};
-    const size_t first = order->routes.written;
+    const struct write_range late = {job->order.early_count, job->order.count};
+    const size_t first = job->written;
 
-    order->routes.written += count;
+    job->written += count;
     return write_policies(job, (struct write_range){first, first + count}, late,
                           false);
 }

@@ -3,7 +3,8 @@
 #define LQ_APPLY_POLICIES_H
 
 #include "broker/client.h"
-#include "change/apply/policy_order.h"
+#include "change/apply/write_order.h"
+#include "compare/records/records.h"
 #include "core/model/outcome.h"
 #include "core/policy/conflict.h"
 #include "core/policy/own_policies.h"
@@ -21,6 +22,8 @@ struct lq_policy_job {
      * queues that have left the files with a retirement policy.
      */
     bool is_sync;
+    /* Whose operator policies lq_policy_job_plan() orders too; or NULL. */
+    struct lq_records_job *records;
     /* set by lq_policy_job_compare() */
     const struct lq_own_policies *policies;
     struct lq_policy_step *steps;
@@ -29,7 +32,9 @@ struct lq_policy_job {
     bool conflict;        /* something is in the way of one */
     size_t defined_count; /* the first of `policies` are of definitions files */
     /* set by lq_policy_job_plan(); without it, they are set as listed */
-    struct lq_policy_order order;
+    struct lq_write_order order;
+    size_t written;          /* of those writes: made, or early */
+    struct lq_map operators; /* struct lq_record_step of a write, by name */
     struct lq_live
         after; /* with the plan; zeroed: they concern nothing that exists */
 };
@@ -56,9 +61,11 @@ void lq_policy_job_refuse(struct lq_policy_job *job, size_t index,
                           const char *reason, const char *advice);
 
 /*
- * After the comparison: finds the order and the result of the writes on a
- * broker that holds `live`, and is to get `plan`. Warns where a file's policy
- * displaces another, or is outranked. LQ_OK or LQ_NOMEM.
+ * After the comparison, if there is one: finds the order and the result of the
+ * writes on a broker that holds `live`, and is to get `plan`. It is a conflict
+ * if no order is safe. Warns where a file's policy displaces another, or is
+ * outranked. Counts queues if the order depends on that, and then returns as a
+ * session does.
  */
 enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
                                   const struct lq_topology *plan,
@@ -72,7 +79,7 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
  */
 enum lq_status lq_policy_job_set(struct lq_policy_job *job) LQ_CHECK;
 
-/* The same for the next `count` of those that have waited. */
+/* The same for the next `count` of the order, with its operator policies. */
 enum lq_status lq_policy_job_set_late(struct lq_policy_job *job,
                                       size_t count) LQ_CHECK;
 

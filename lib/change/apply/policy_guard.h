@@ -33,13 +33,11 @@ void lq_live_take_operator_policy(struct lq_live *live,
                                   const struct lq_record *record, bool deletes);
 
 /*
- * lq_change_guard() for the policies of a planned job, and for the operator
- * policies that `records` would write in its vhost. Makes a conflict of each
- * that is refused. It is also a conflict if another team's queue would lose the
- * messages of an alternate exchange.
+ * lq_change_guard() for the policies and operator policies of a planned job.
+ * Makes a conflict of each that is refused. It is also a conflict if another
+ * team's queue would lose the messages of an alternate exchange.
  */
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
-                               struct lq_records_job *records,
                                const struct lq_topology *plan,
                                const struct lq_live *live,
                                struct lq_drop_consent *consent) LQ_CHECK;
@@ -53,22 +51,5 @@ enum lq_status lq_parameter_guard(struct lq_records_job *records,
                                   struct lq_backlogs *backlogs,
                                   const struct lq_topology *plan,
                                   const struct lq_live *live) LQ_CHECK;
-
-/*
- * Has the operator policies with a TTL written before the topology of `live`,
- * unless they could then drop messages. `future` has the policies that the run
- * sets. The arena of `live` notes a lack of memory.
- */
-void lq_advance_operator_ttls(const struct lq_records_job *records,
-                              const struct lq_topology *plan,
-                              const struct lq_live *live,
-                              const struct lq_live *future);
-
-/*
- * Warns of each queue that a change starts to fill before the queue has its
- * TTL, which comes from a late operator policy or by the deletion of a policy.
- */
-void lq_warn_late_ttls(const struct lq_vhost_change *change,
-                       struct lq_diags *diags);
 
 #endif

@@ -126,7 +126,7 @@ enum lq_status lq_declare(struct lq_broker *broker,
     lq_apply_report_init(out, topology, options->mode, diags->arena);
     enum lq_status status = lq_job_check(&job);
     if (status == LQ_OK && options->mode != LILYQ_DRY_RUN) {
-        status = lq_job_declare(&job, NULL);
+        status = lq_job_declare(&job, LQ_ALL_BATCHES);
     }
     if (status != LQ_NOMEM) {
         lq_job_end(&job, status);

@@ -3,12 +3,12 @@
 #define LQ_APPLY_TOPOLOGY_H
 
 #include "broker/broker.h"
-#include "change/apply/policy_order.h"
 #include "core/model/outcome.h"
 #include "core/policy/own_policies.h"
 #include "core/state/live.h"
 #include "lilyq.h"
 
+struct lq_policy_job;
 struct lq_records;
 struct lq_survey;
 
@@ -25,6 +25,7 @@ struct lq_apply_report {
     enum lilyq_cause cause;
     const struct lq_own_policies *policies; /* NULL: none were to be set */
     struct lq_outcome *policy_outcomes;     /* parallel to `policies` */
+    const struct lq_policy_job *policy_job; /* with their order; or NULL */
     const char *version;                    /* of the broker; NULL: not known */
     const char *broker;     /* "host:5672", printable; NULL: not connected */
     const char *vhost;      /* NULL likewise */

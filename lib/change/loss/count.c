@@ -35,7 +35,7 @@ struct loss_count {
     bool has_shrunk; /* a queue has, so no statistics may cover its count */
 };
 
-static enum lq_status connect_once(struct lq_session *session)
+enum lq_status lq_connect_to_count(struct lq_session *session)
 {
     struct lq_client *const client = session->client;
     enum lq_status status =
@@ -114,7 +114,7 @@ static enum lq_status count_queues(struct loss_count *count)
             } else {
                 lq_array_add(&depths, &depth, arena);
             }
-            status = connect_once(session);
+            status = lq_connect_to_count(session);
         }
     }
     if (status == LQ_OK) {

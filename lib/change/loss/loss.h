@@ -169,6 +169,12 @@ enum lq_status lq_losses_count(struct lq_session *session,
                                bool may_spend, struct lq_array *out) LQ_CHECK;
 
 /*
+ * count.c: connects a session unless it is connected, and makes sure that the
+ * management API shows the same broker. Returns as a session does.
+ */
+enum lq_status lq_connect_to_count(struct lq_session *session) LQ_CHECK;
+
+/*
  * count.c: reads a queue that has `messages` in all states, if that is harmless
  * or the user allows it; otherwise zeroes `out`. `present` and `node` show the
  * broker as it is now. Returns as a session does.

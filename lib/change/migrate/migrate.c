@@ -62,7 +62,7 @@ enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
 static enum lq_status plan_policies(struct lq_migrate_job *job)
 {
     const struct lq_topology *const plan = job->vhost->plan;
-    const struct lq_policy_order *const order = &job->policies.order;
+    const struct lq_write_order *const order = &job->policies.order;
     const struct lq_live *const live = &job->session->live;
     struct lq_arena *const arena = live->arena;
     struct lq_array written = {.item_size = sizeof(struct lq_policy)};
@@ -101,7 +101,7 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
                      arena);
     }
     job->input.late_policies = &job->late_policies;
-    job->input.policy_routes = &order->routes;
+    job->input.order = order;
     job->future =
         lq_live_with_policies(live, written.items, written.count, arena);
     return lq_arena_status(arena, LQ_OK);

@@ -2,6 +2,7 @@
 
 #include "change/loss/route.h"
 #include "change/migrate/policies.h"
+#include "change/steps/ordered.h"
 #include "change/steps/temporary.h"
 #include "compare/findings/answer.h"
 #include "compare/findings/compare.h"
@@ -39,10 +40,8 @@ struct planner {
     struct binding_state *bindings;  /* and to its bindings */
     struct lq_map queues;            /* the states, by name */
     struct lq_map missing_exchanges; /* a set */
-    struct lq_map needed_exchanges;  /* a set: temporary queues use them */
     struct lq_map routes; /* size_t in `routes`, by id as the queue's binding */
-    struct lq_steps late; /* the late policies, and what waits for them */
-    struct lq_steps after_ttl; /* see add_queue_step() */
+    struct lq_steps declarations; /* that are not yet among the steps */
     /* The struct lq_replaced * without a handover, and those with one. */
     struct lq_array moved;
     struct lq_array consumed;
@@ -229,41 +228,6 @@ static void find_routes(struct planner *planner, struct lq_replaced *item,
     }
 }
 
-/* Notes an exchange, unless NULL, that the dead letters of the run pass. */
-static void need(struct planner *planner, const char *exchange)
-{
-    if (exchange) {
-        lq_map_keep(&planner->needed_exchanges, exchange, planner);
-    }
-}
-
-/* Adds the exchanges that the needed ones lead to. */
-static void follow_needed(struct planner *planner)
-{
-    const struct lq_topology *const plan = planner->plan;
-    const struct lq_map *const needed = &planner->needed_exchanges;
-
-    for (size_t known = 0; known < needed->count;) {
-        known = needed->count;
-        for (size_t i = 0; i < plan->binding_count; ++i) {
-            const struct lq_binding *const at = &plan->bindings[i];
-
-            if (at->to_exchange && lq_map_get(needed, at->source)) {
-                need(planner, at->destination);
-            }
-        }
-        for (size_t i = 0; i < plan->exchange_count; ++i) {
-            const struct lq_exchange *const at = &plan->exchanges[i];
-
-            if (lq_map_get(needed, at->name)) {
-                need(planner,
-                     lq_argument_text(at->arguments, at->argument_count,
-                                      "alternate-exchange"));
-            }
-        }
-    }
-}
-
 /* The old queue of a rename, as its steps need it; NULL when out of memory. */
 static const struct lq_queue *under_name(const struct lq_queue *queue,
                                          const char *name,
@@ -364,9 +328,6 @@ static void find_replaced(struct planner *planner, struct queue_state *state)
     find_routes(planner, state->item, LQ_TEMPORARY);
     find_routes(planner, state->item, LQ_ORIGINAL);
     add_replaced(planner, state->item);
-    need(planner,
-         lq_argument_text(temporary->arguments, temporary->argument_count,
-                          "x-dead-letter-exchange"));
 }
 
 /* Visits the queues, each dead-letter target before its sources. */
@@ -415,51 +376,24 @@ static void list_replaced(const struct planner *planner)
     }
 }
 
-static void add_step(const struct planner *planner, struct lq_step step)
+static void add_step(struct planner *planner, struct lq_step step)
 {
-    lq_steps_add(&planner->out->steps, &step, planner->arena);
+    lq_steps_add(&planner->declarations, &step, planner->arena);
 }
 
-/* The late policy that gives the planned queue of a step its TTL, or NULL. */
-static const struct lq_policy *ttl_policy_of(const struct planner *planner,
-                                             const struct lq_step *step)
+/* Lists the declarations so far, among the policies of `order`; or NULL. */
+static void list_declarations(struct planner *planner,
+                              const struct lq_steps *policies,
+                              const struct lq_write_order *order)
 {
-    const struct lq_policy_routes *const routes = planner->input->policy_routes;
-    const struct lq_policy_write *const write =
-        routes && step->planned && !step->replaced
-            ? lq_map_get(&routes->ttl_writes, step->planned->name)
-            : NULL;
-
-    return write ? write->wanted : NULL;
+    lq_steps_add_ordered(&planner->out->steps, order,
+                         order ? order->early_count : 0,
+                         policies ? policies : &(struct lq_steps){{0}},
+                         &planner->declarations, planner->arena);
+    planner->declarations.items.count = 0;
 }
 
-/* Adds a declaration or a binding, unless its queue has to get a TTL first. */
-static void add_queue_step(struct planner *planner, struct lq_step step)
-{
-    lq_steps_add(ttl_policy_of(planner, &step) ? &planner->after_ttl
-                                               : &planner->out->steps,
-                 &step, planner->arena);
-}
-
-static void add_late_steps(const struct planner *planner)
-{
-    for (size_t i = 0; i < planner->late.items.count; ++i) {
-        const struct lq_step *const late = lq_step_at(&planner->late, i);
-
-        add_step(planner, *late);
-        for (size_t k = 0; late->policy && k < planner->after_ttl.items.count;
-             ++k) {
-            const struct lq_step *const step =
-                lq_step_at(&planner->after_ttl, k);
-
-            if (ttl_policy_of(planner, step) == late->policy) {
-                add_step(planner, *step);
-            }
-        }
-    }
-}
-
-static void declare_missing_exchanges(const struct planner *planner)
+static void declare_missing_exchanges(struct planner *planner)
 {
     const struct lq_topology *const plan = planner->plan;
 
@@ -485,30 +419,17 @@ static void declare_if_missing(struct planner *planner,
 
     planner->out->needed_queues += state->missing;
     if (state->missing && (!item || item->renames)) {
-        add_queue_step(
-            planner,
-            (struct lq_step){.kind = LQ_STEP_DECLARE_QUEUE,
-                             .name = queue->name,
-                             .queue = queue,
-                             .planned = queue,
-                             .partner = item ? item->planned[LQ_TEMPORARY]->name
-                                             : NULL,
-                             .replaced = item,
-                             .logical = queue->logical,
-                             .role = queue->role});
+        add_step(planner,
+                 (struct lq_step){
+                     .kind = LQ_STEP_DECLARE_QUEUE,
+                     .name = queue->name,
+                     .queue = queue,
+                     .planned = queue,
+                     .partner = item ? item->planned[LQ_TEMPORARY]->name : NULL,
+                     .replaced = item,
+                     .logical = queue->logical,
+                     .role = queue->role});
     }
-}
-
-/* As in apply, a binding follows the late policies unless dead letters need it.
- */
-static bool follows_policies(const struct planner *planner,
-                             const struct lq_binding *binding)
-{
-    const struct lq_policy_routes *const routes = planner->input->policy_routes;
-
-    return planner->late.items.count > 0 &&
-           !(routes && lq_map_get(&routes->exchanges, binding->source)) &&
-           !lq_map_get(&planner->needed_exchanges, binding->source);
 }
 
 /* `state` is that of the planned destination; NULL for an exchange. */
@@ -524,19 +445,13 @@ static void add_bind(struct planner *planner, const struct queue_state *state,
                                  .logical = planned->logical,
                                  .role =
                                      state ? state->queue.role : LQ_ROLE_MAIN};
-    const bool is_late =
-        !(state && state->item) && follows_policies(planner, planned);
 
     if (!binding) {
         return;
     }
     *binding = *planned;
     binding->destination = destination;
-    if (is_late) {
-        lq_steps_add(&planner->late, &step, planner->arena);
-    } else {
-        add_queue_step(planner, step);
-    }
+    add_step(planner, step);
 }
 
 /* A route that leads nowhere yet goes to the holder that is emptied next. */
@@ -711,9 +626,8 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
                                    sizeof(*planner.bindings)),
         .queues.arena = arena,
         .missing_exchanges.arena = arena,
-        .needed_exchanges.arena = arena,
         .routes.arena = arena,
-        .after_ttl.items.item_size = sizeof(struct lq_step),
+        .declarations.items.item_size = sizeof(struct lq_step),
         .moved.item_size = sizeof(struct lq_replaced *),
         .consumed.item_size = sizeof(struct lq_replaced *)};
 
@@ -728,7 +642,6 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
     lq_array_init(&out->others, sizeof(const struct lq_live_binding *));
     lq_array_init(&out->locks, sizeof(const char *));
     lq_array_init(&out->extras.findings, sizeof(struct lq_finding));
-    lq_array_init(&planner.late.items, sizeof(struct lq_step));
     if (find_states(&planner) != LQ_OK ||
         lq_diff(plan, input->live, arena, &out->diff) != LQ_OK) {
         return LQ_NOMEM;
@@ -743,17 +656,14 @@ enum lq_status lq_migration_plan(const struct lq_migration_input *input,
         return lq_arena_status(arena, LQ_OK);
     }
 
-    if (input->late_policies) {
-        lq_steps_add_all(&planner.late, input->late_policies, arena);
-        follow_needed(&planner);
-    }
     declare_missing_exchanges(&planner);
     for_each_queue(&planner, declare_if_missing);
     for_each_queue(&planner, bind_if_missing);
     bind_exchanges(&planner);
-    add_late_steps(&planner);
+    list_declarations(&planner, input->late_policies, input->order);
     replace_queues(&planner);
     for_each_queue(&planner, bind_transfer_exchanges);
+    list_declarations(&planner, NULL, NULL);
     if (lq_has_v2_part(plan)) {
         lq_arena_note(arena, lq_diff_unexpected(lq_whole(plan), input->live,
                                                 arena, &out->extras));

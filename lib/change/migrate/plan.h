@@ -3,7 +3,7 @@
 #define LQ_MIGRATE_PLAN_H
 
 #include "change/apply/policies.h"
-#include "change/apply/policy_order.h"
+#include "change/apply/write_order.h"
 #include "change/migrate/replace.h"
 #include "compare/findings/finding.h"
 #include "core/policy/in_force.h"
@@ -26,8 +26,7 @@ struct lq_migration_input {
     struct lq_map handovers; /* by name: struct lq_replaced that have one */
     /* Steps that set policies which existing objects get; or NULL. */
     const struct lq_steps *late_policies;
-    /* The routes that those need; or NULL. */
-    const struct lq_policy_routes *policy_routes;
+    const struct lq_write_order *order; /* of those steps; or NULL */
     /*
      * Replace nothing: give each queue, old or new, its routes and messages
      * back, and delete the temporary queues. This is the way back from the

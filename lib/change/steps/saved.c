@@ -1,6 +1,5 @@
 #include "change/steps/saved.h"
 
-#include "change/apply/policy_order.h"
 #include "change/steps/patterns.h"
 #include "core/base/file.h"
 #include "core/base/text.h"

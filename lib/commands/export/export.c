@@ -4,7 +4,6 @@
 #include "broker/read/defaults.h"
 #include "broker/read/source.h"
 #include "broker/read/status.h"
-#include "change/apply/policy_order.h"
 #include "change/rehearse/scratch.h"
 #include "change/steps/temporary.h"
 #include "commands/export/owned.h"

@@ -1,6 +1,7 @@
 /* What apply is about to write, in the form of steps. */
 #include "commands/sync/run.h"
 
+#include "change/steps/ordered.h"
 #include "compare/records/default_type.h"
 
 /* The steps of one vhost while they are listed. */
@@ -36,38 +37,33 @@ static void add_if_pending(const struct write_list *list,
     }
 }
 
+static struct lq_step step_of(const struct lq_record_step *write,
+                              struct lq_arena *arena)
+{
+    return (struct lq_step){.kind = LQ_STEP_SET_RECORD,
+                            .name = lq_record_label(write->record, arena),
+                            .record = write->record,
+                            .updates = write->actual,
+                            .sets_password = write->replaces_password};
+}
+
 static void list_records(const struct write_list *list,
                          const struct lq_records_job *job,
                          enum lq_record_phase phase)
 {
     for (size_t i = 0; job->steps && i < job->wanted->items.count; ++i) {
-        const struct lq_record *const record = lq_record_at(job->wanted, i);
         const struct lq_record_step *const write = &job->steps[i];
 
         if (write->phase == phase) {
-            add_if_pending(
-                list, &write->outcome,
-                (struct lq_step){.kind = LQ_STEP_SET_RECORD,
-                                 .name = lq_record_label(record, list->arena),
-                                 .record = record,
-                                 .updates = write->actual,
-                                 .sets_password = write->replaces_password});
+            add_if_pending(list, &write->outcome, step_of(write, list->arena));
         }
     }
 }
 
-static void list_topology(const struct write_list *list,
-                          const struct lq_topology *plan,
-                          const struct lq_apply_report *report)
+static void list_declarations(const struct write_list *list,
+                              const struct lq_topology *plan,
+                              const struct lq_apply_report *report)
 {
-    for (size_t i = 0; report->policies && i < report->policies->count; ++i) {
-        const struct lq_policy *const at = &report->policies->list[i];
-
-        add_if_pending(list, &report->policy_outcomes[i],
-                       (struct lq_step){.kind = LQ_STEP_SET_POLICY,
-                                        .name = at->name,
-                                        .policy = at});
-    }
     for (size_t i = 0; i < plan->exchange_count; ++i) {
         const struct lq_exchange *const at = &plan->exchanges[i];
 
@@ -97,6 +93,49 @@ static void list_topology(const struct write_list *list,
     }
 }
 
+static void list_topology(struct write_list list,
+                          const struct lq_topology *plan,
+                          const struct lq_apply_report *report)
+{
+    const struct lq_policy_job *const job = report->policy_job;
+    struct lq_steps *const out = list.steps;
+    struct lq_steps writes = {.items.item_size = sizeof(struct lq_step)};
+    struct lq_steps declarations = writes;
+
+    for (size_t i = 0; job && i < job->order.count; ++i) {
+        const struct lq_policy *const at = job->order.writes[i]->wanted;
+        const struct lq_record_step *const record =
+            job->order.writes[i]->is_operator
+                ? lq_map_get(&job->operators, at->name)
+                : NULL;
+        struct lq_step step = record
+                                  ? step_of(record, list.arena)
+                                  : (struct lq_step){.kind = LQ_STEP_SET_POLICY,
+                                                     .name = at->name,
+                                                     .policy = at,
+                                                     .vhost = list.vhost};
+
+        step.why = record ? record->outcome.text
+                          : job->outcomes[at - job->policies->list].text;
+        lq_steps_add(&writes, &step, list.arena);
+    }
+    /* a policy that is refused may have no write */
+    for (size_t i = 0; report->policies && i < report->policies->count; ++i) {
+        const struct lq_policy *const at = &report->policies->list[i];
+
+        if (job && job->steps[i].need == LQ_POLICY_KEEP) {
+            add_if_pending(&list, &report->policy_outcomes[i],
+                           (struct lq_step){.kind = LQ_STEP_SET_POLICY,
+                                            .name = at->name,
+                                            .policy = at});
+        }
+    }
+    list.steps = &declarations;
+    list_declarations(&list, plan, report);
+    lq_steps_add_ordered(out, job ? &job->order : NULL, 0, &writes,
+                         &declarations, list.arena);
+}
+
 void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out)
 {
     const struct lq_vhost *vhost = &run->early.first;
@@ -106,7 +145,7 @@ void lq_list_applied(const struct lq_steps_run *run, struct lq_steps *out)
     for (size_t i = 0; vhost; ++i, vhost = vhost->next) {
         if (!lq_migrated(run->apply, vhost)) {
             list_topology(
-                &(struct write_list){
+                (struct write_list){
                     vhost->name, lq_run_reading(run, vhost)->default_queue_type,
                     all.arena, out},
                 vhost->plan, lq_apply_part(&run->applied, i));

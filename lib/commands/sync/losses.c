@@ -217,7 +217,10 @@ static enum lq_status check_vhost(struct vhost_check *check,
     if (status == LQ_OK && reviews) {
         list_later_losses(check, &losses);
         lq_warn_neighbour_limits(&check->change, run->diags);
-        lq_warn_late_ttls(&check->change, run->diags);
+        /* the policies of entries are set first, and as one state */
+        if (!vhost || vhost->all->entries || run->wanted.records) {
+            lq_refuse_late_ttls(&check->change.states, run->diags);
+        }
         status = lq_run_check_unbound(run, session, check->vhost, &check->steps,
                                       &check->change);
     }

@@ -134,7 +134,8 @@ struct lq_record_finding {
 enum lq_record_phase {
     LQ_RECORDS_EARLY, /* what the topologies need: vhosts, users, permissions */
     LQ_RECORDS_LATE,  /* what restricts or uses them; shovels come last */
-    LQ_RECORDS_VHOSTS /* for lq_records_write(): only the early vhosts */
+    LQ_RECORDS_ORDERED, /* an operator policy, among the writes of its vhost */
+    LQ_RECORDS_VHOSTS   /* for lq_records_write(): only the early vhosts */
 };
 
 /* What apply does about a wanted record. */
@@ -218,6 +219,10 @@ void lq_records_warn_upstreams(const struct lq_records_job *job,
  */
 enum lq_status lq_records_write(struct lq_records_job *job,
                                 enum lq_record_phase phase) LQ_CHECK;
+
+/* The same for one pending step, whatever its phase. */
+enum lq_status lq_record_write(struct lq_records_job *job,
+                               struct lq_record_step *step) LQ_CHECK;
 
 /*
  * new_vhosts.c: makes a record of the vhost of each const struct lq_topology *,

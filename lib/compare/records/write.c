@@ -102,8 +102,8 @@ static const char *body_of(const struct lq_record_step *step,
     return lq_json_print(body, JSON_COMPACT, arena);
 }
 
-static enum lq_status write_record(struct lq_records_job *job,
-                                   struct lq_record_step *step)
+enum lq_status lq_record_write(struct lq_records_job *job,
+                               struct lq_record_step *step)
 {
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_record *const record = step->record;
@@ -158,7 +158,7 @@ enum lq_status lq_records_write(struct lq_records_job *job,
             lq_error(job->diags, NULL, "stopped");
             status = LQ_REFUSED;
         } else {
-            status = write_record(job, &job->steps[i]);
+            status = lq_record_write(job, &job->steps[i]);
         }
     }
     return lq_arena_status(job->diags->arena, status);

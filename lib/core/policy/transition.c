@@ -175,92 +175,110 @@ enum lq_status lq_live_as_planned(const struct lq_topology *plan,
     return lq_arena_status(arena, LQ_OK);
 }
 
+/* The policies, or operator policies, before the writes or `after` them. */
+static struct lq_live policies_of(const struct lq_transition *transition,
+                                  bool is_operator, bool after)
+{
+    struct lq_array list = {.item_size = sizeof(struct lq_policy)};
+    struct lq_live live = *transition->before;
+
+    live.policies = is_operator ? live.operator_policies : live.policies;
+    for (size_t i = 0; after && i < transition->write_count; ++i) {
+        if (transition->writes[i].is_operator == is_operator) {
+            lq_array_add(&list, transition->writes[i].wanted,
+                         transition->arena);
+        }
+    }
+    return list.count > 0 ? lq_live_with_policies(&live, list.items, list.count,
+                                                  transition->arena)
+                          : live;
+}
+
 static void find_after(struct lq_transition *transition,
                        const struct lq_topology *plan)
 {
-    const struct lq_live *const before = transition->before;
-    struct lq_arena *const arena = transition->arena;
-    struct lq_policy *const list =
-        lq_alloc_array(arena, transition->write_count, sizeof(*list));
+    struct lq_live *const after = &transition->after;
     struct lq_live planned;
-    struct lq_live all;
 
-    if (planned_in(plan, before, arena, &planned) != LQ_OK) {
-        return;
+    if (planned_in(plan, transition->before, transition->arena, &planned) ==
+        LQ_OK) {
+        init_like(after, transition->before, transition->arena);
+        add_missing(after, transition->before);
+        add_missing(after, &planned);
+        after->policies = policies_of(transition, false, true).policies;
+        after->operator_policies = policies_of(transition, true, true).policies;
     }
-    for (size_t i = 0; i < transition->write_count; ++i) {
-        list[i] = *transition->writes[i].wanted;
-    }
-    init_like(&all, before, arena);
-    add_missing(&all, before);
-    add_missing(&all, &planned);
-    transition->after =
-        lq_live_with_policies(&all, list, transition->write_count, arena);
 }
 
 /* A policy of some state, ready to match. */
 struct compiled_policy {
-    const struct lq_live_policy *policy;
-    struct lq_policy_write *write;
-    bool is_new;
+    struct lq_candidate candidate;
     struct lq_regex *pattern; /* NULL: it cannot be matched */
 };
 
 struct candidate_search {
     struct lq_transition *transition;
-    struct lq_policies present;
+    bool has_operators; /* among the writes; otherwise they are left out */
     /* struct compiled_policy; those of writes first */
     struct lq_array compiled;
     struct lq_pattern_index *index; /* of their patterns */
     struct lq_array found; /* struct lq_candidate, of the current object */
 };
 
-static void compile(struct candidate_search *search,
-                    struct compiled_policy item)
+static void compile(struct candidate_search *search, struct lq_candidate item)
 {
     struct lq_arena *const arena = search->transition->arena;
 
     if (item.policy) {
-        item.pattern = lq_regex_compile(item.policy->pattern, arena);
-        lq_array_add(&search->compiled, &item, arena);
+        const struct compiled_policy compiled = {
+            item, lq_regex_compile(item.policy->pattern, arena)};
+
+        lq_array_add(&search->compiled, &compiled, arena);
         lq_pattern_index_add(search->index,
-                             item.pattern ? item.policy->pattern : NULL);
+                             compiled.pattern ? item.policy->pattern : NULL);
     }
 }
 
 static void compile_all(struct candidate_search *search)
 {
     struct lq_transition *const transition = search->transition;
-    const struct lq_array *const present = &transition->before->policies;
-    const struct lq_map index =
-        lq_policy_index(transition->before, transition->arena);
-    struct lq_map written;
+    struct lq_arena *const arena = transition->arena;
+    /* Each has the policies, and then the operator policies. */
+    const struct lq_live present[] = {policies_of(transition, false, false),
+                                      policies_of(transition, true, false)};
+    const struct lq_map index[] = {lq_policy_index(&present[0], arena),
+                                   lq_policy_index(&present[1], arena)};
+    struct lq_map written[] = {{.arena = arena}, {.arena = arena}};
 
-    search->index = lq_pattern_index_new(
-        present->count + 2 * transition->write_count, transition->arena);
-    if (!search->index) {
-        return;
-    }
-    lq_map_init(&written, transition->arena);
-    for (size_t i = 0; i < transition->write_count; ++i) {
+    search->index = lq_pattern_index_new(present[0].policies.count +
+                                             present[1].policies.count +
+                                             2 * transition->write_count,
+                                         arena);
+    for (size_t i = 0; search->index && i < transition->write_count; ++i) {
         struct lq_policy_write *const write = &transition->writes[i];
+        const bool kind = write->is_operator;
 
-        write->replaced = lq_map_get(&index, write->wanted->name);
+        write->replaced = lq_map_get(&index[kind], write->wanted->name);
         write->set_in = write->replaced_in = LQ_FINAL_STATE;
         lq_array_init(&write->objects, sizeof(struct lq_affected *));
-        lq_map_keep(&written, write->wanted->name, write);
-        compile(search, (struct compiled_policy){
-                            lq_live_policy_of(write->wanted, transition->arena),
-                            write, true, NULL});
+        lq_map_keep(&written[kind], write->wanted->name, write);
+        search->has_operators |= kind;
         compile(search,
-                (struct compiled_policy){write->replaced, write, false, NULL});
+                (struct lq_candidate){lq_live_policy_of(write->wanted, arena),
+                                      write, true, .is_operator = kind});
+        compile(search, (struct lq_candidate){write->replaced, write,
+                                              .is_operator = kind});
     }
-    for (size_t i = 0; i < present->count; ++i) {
-        const struct lq_live_policy *const policy =
-            lq_live_policy_at(present, i);
+    for (size_t kind = 0; search->index && kind <= search->has_operators;
+         ++kind) {
+        for (size_t i = 0; i < present[kind].policies.count; ++i) {
+            const struct lq_live_policy *const policy =
+                lq_live_policy_at(&present[kind].policies, i);
 
-        if (!lq_map_get(&written, policy->name)) {
-            compile(search, (struct compiled_policy){.policy = policy});
+            if (!lq_map_get(&written[kind], policy->name)) {
+                compile(search,
+                        (struct lq_candidate){policy, .is_operator = kind});
+            }
         }
     }
 }
@@ -276,40 +294,31 @@ static void match(struct candidate_search *search,
     const size_t count =
         lq_pattern_index_find(search->index, object->name, &numbers);
 
-    for (size_t i = 0;
-         i < count && (items[numbers[i]].write || search->found.count > 0);
+    for (size_t i = 0; i < count && (items[numbers[i]].candidate.write ||
+                                     search->found.count > 0);
          ++i) {
-        const struct compiled_policy *const item = &items[numbers[i]];
-        const enum lq_match found = lq_regex_match(item->pattern, object->name);
+        struct lq_candidate item = items[numbers[i]].candidate;
+        const enum lq_match found =
+            lq_regex_match(items[numbers[i]].pattern, object->name);
         const enum lq_match applies =
             found == LQ_MATCH_NO
                 ? LQ_MATCH_NO
-                : lq_policy_applies(transition->before, item->policy,
-                                    object->facts.target);
+                : lq_policy_applies(transition->before, item.policy,
+                                    object->target);
 
+        item.certain = applies == LQ_MATCH_YES && found == LQ_MATCH_YES;
         if (applies != LQ_MATCH_NO) {
-            lq_array_add(&search->found,
-                         &(struct lq_candidate){
-                             item->policy, item->write, item->is_new,
-                             applies == LQ_MATCH_YES && found == LQ_MATCH_YES},
-                         search->transition->arena);
+            lq_array_add(&search->found, &item, transition->arena);
         }
     }
 }
 
 /* Stores an object with its candidates, if it has any. */
-static void check_object(struct candidate_search *search, const char *name,
-                         enum lq_target target,
-                         const struct lq_live_arguments *arguments)
+static void check_object(struct candidate_search *search,
+                         struct lq_affected object)
 {
-    struct lq_affected object = {
-        .name = name,
-        .facts = {.broker = lq_version_of(search->present.live->version),
-                  .target = target,
-                  .arguments = arguments,
-                  .policies_known = true},
-        .top_priority = -HUGE_VAL};
-    struct lq_arena *const arena = search->transition->arena;
+    struct lq_transition *const transition = search->transition;
+    struct lq_arena *const arena = transition->arena;
     const struct lq_candidate *found = NULL;
 
     lq_array_init(&search->found, sizeof(struct lq_candidate));
@@ -317,6 +326,7 @@ static void check_object(struct candidate_search *search, const char *name,
     if (search->found.count == 0) {
         return;
     }
+    object.top_priority = -HUGE_VAL;
     for (size_t i = 0; i < search->found.count; ++i) {
         const struct lq_candidate *const at = lq_array_at(&search->found, i);
 
@@ -324,19 +334,56 @@ static void check_object(struct candidate_search *search, const char *name,
             object.top_priority = at->policy->priority;
         }
     }
-    lq_array_add(&search->found, &(struct lq_candidate){.certain = true},
-                 arena);
-    object.facts.in_force = lq_policies_find(&search->present, target, name);
+    for (size_t kind = 0; kind <= search->has_operators; ++kind) {
+        lq_array_add(
+            &search->found,
+            &(struct lq_candidate){.certain = true, .is_operator = kind},
+            arena);
+    }
     object.candidates = found = search->found.items;
     object.candidate_count = search->found.count;
     struct lq_affected *kept = lq_clone(arena, &object, sizeof(object));
     if (arena->failed) {
         return;
     }
-    lq_array_add(&search->transition->objects, &kept, arena);
+    if (object.exists) {
+        lq_array_add(&transition->objects, &kept, arena);
+    }
+    lq_map_keep(object.target == LQ_TARGET_EXCHANGE ? &transition->exchanges
+                                                    : &transition->queues,
+                object.name, kept);
     for (size_t i = 0; found[i].write; ++i) {
+        found[i].write->meets_existing |= object.exists;
         if (i == 0 || found[i].write != found[i - 1].write) {
             lq_array_add(&found[i].write->objects, &kept, arena);
+        }
+    }
+}
+
+/* Checks the objects that exist, or else those that only `after` has. */
+static void check_objects(struct candidate_search *search, bool exist)
+{
+    const struct lq_transition *const transition = search->transition;
+    const struct lq_live *const before = transition->before;
+    const struct lq_live *const live = exist ? before : &transition->after;
+
+    for (size_t i = exist ? 0 : before->queues.count;
+         i < live->queues.count && !transition->arena->failed; ++i) {
+        const struct lq_live_queue *const at = lq_live_queue_at(live, i);
+
+        check_object(search, (struct lq_affected){at->name, exist,
+                                                  lq_target_of_type(at->type),
+                                                  .arguments = &at->arguments});
+    }
+    for (size_t i = exist ? 0 : before->exchanges.count;
+         i < live->exchanges.count && !transition->arena->failed; ++i) {
+        const struct lq_live_exchange *const at = lq_live_exchange_at(live, i);
+
+        /* the default exchange takes no policy */
+        if (*at->name) {
+            check_object(search, (struct lq_affected){
+                                     at->name, exist, LQ_TARGET_EXCHANGE,
+                                     .arguments = &at->arguments});
         }
     }
 }
@@ -344,31 +391,19 @@ static void check_object(struct candidate_search *search, const char *name,
 enum lq_status lq_transition_init(struct lq_transition *transition,
                                   const struct lq_topology *plan)
 {
-    const struct lq_live *const live = transition->before;
     struct lq_arena *const arena = transition->arena;
     struct candidate_search search = {.transition = transition};
 
     lq_array_init(&transition->objects, sizeof(struct lq_affected *));
+    lq_map_init(&transition->queues, arena);
+    lq_map_init(&transition->exchanges, arena);
     lq_array_init(&search.compiled, sizeof(struct compiled_policy));
-    lq_arena_note(arena, lq_policies_init(&search.present, live, arena));
     compile_all(&search);
-    for (size_t i = 0; i < live->queues.count && !arena->failed; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
-
-        check_object(&search, queue->name, lq_target_of_type(queue->type),
-                     &queue->arguments);
-    }
-    /* the default exchange takes no policy */
-    for (size_t i = 0; i < live->exchanges.count && !arena->failed; ++i) {
-        if (*lq_live_exchange_at(live, i)->name) {
-            check_object(&search, lq_live_exchange_at(live, i)->name,
-                         LQ_TARGET_EXCHANGE,
-                         &lq_live_exchange_at(live, i)->arguments);
-        }
-    }
-    transition->after = *live;
+    check_objects(&search, true);
+    transition->after = *transition->before;
     if (transition->objects.count > 0) {
         find_after(transition, plan);
+        check_objects(&search, false);
     }
     return lq_arena_status(arena, LQ_OK);
 }
@@ -400,16 +435,43 @@ bool lq_may_be_in_force(const struct lq_affected *object,
         const struct lq_candidate *const other = &object->candidates[i];
 
         may = !other->certain || !exists_in(other, state) ||
+              other->is_operator != candidate->is_operator ||
               priority_of(other) <= priority_of(candidate);
     }
     return may;
 }
 
-struct lq_queue_facts lq_facts_under(const struct lq_affected *object,
-                                     const struct lq_candidate *candidate)
+const struct lq_candidate *lq_former_in(const struct lq_affected *object,
+                                        bool is_operator, size_t state)
 {
-    struct lq_queue_facts facts = object->facts;
+    for (size_t i = 0; object && i < object->candidate_count; ++i) {
+        const struct lq_candidate *const at = &object->candidates[i];
 
-    facts.in_force.policy = (struct lq_winner){.policy = candidate->policy};
-    return facts;
+        if (at->is_operator == is_operator &&
+            lq_may_be_in_force(object, at, state) &&
+            !lq_may_be_in_force(object, at, LQ_FINAL_STATE)) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+bool lq_is_direct(const struct lq_policy_write *write, size_t state)
+{
+    for (size_t i = 0; i < write->objects.count; ++i) {
+        const struct lq_affected *const object =
+            lq_affected_at(&write->objects, i);
+
+        for (size_t k = 0; object->exists && k < object->candidate_count; ++k) {
+            const struct lq_candidate *const at = &object->candidates[k];
+
+            if (at->is_operator == write->is_operator &&
+                lq_may_be_in_force(object, at, state) &&
+                !lq_may_be_in_force(object, at, 0) &&
+                !lq_may_be_in_force(object, at, LQ_FINAL_STATE)) {
+                return false;
+            }
+        }
+    }
+    return true;
 }

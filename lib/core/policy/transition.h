@@ -1,6 +1,7 @@
 /*
- * Which policies can be in force on the objects of a virtual host while
- * policies are set one at a time. State 0 is the broker as it is. Does no I/O.
+ * Which policies and operator policies can be in force on the objects of a
+ * virtual host while they are set one at a time. State 0 is the broker as it
+ * is. Does no I/O.
  */
 #ifndef LQ_POLICY_TRANSITION_H
 #define LQ_POLICY_TRANSITION_H
@@ -13,11 +14,16 @@
 /* A policy that is to be created or updated. */
 struct lq_policy_write {
     const struct lq_policy *wanted;
+    bool is_operator;
+    bool meets_existing;                   /* one of its `objects` exists */
     const struct lq_live_policy *replaced; /* of the same name, or NULL */
     /* Both are LQ_FINAL_STATE until the caller has chosen an order. */
     size_t set_in;           /* the first state with `wanted` */
     size_t replaced_in;      /* the first state without `replaced` */
     struct lq_array objects; /* struct lq_affected *, that either may match */
+    /* The names of the queues that must have their policies after this write,
+       since what follows relies on them. */
+    struct lq_array awaited;
 };
 
 /* A policy that matches an object, or may. */
@@ -26,12 +32,15 @@ struct lq_candidate {
     struct lq_policy_write *write;       /* that adds or replaces it, or NULL */
     bool is_new;                         /* `write` adds it */
     bool certain;                        /* it matches beyond doubt */
+    bool is_operator; /* it competes only with other operator policies */
 };
 
-/* An existing queue or exchange that some write concerns. */
+/* A queue or exchange that some write concerns. */
 struct lq_affected {
     const char *name;
-    struct lq_queue_facts facts; /* in state 0 */
+    bool exists; /* in state 0 */
+    enum lq_target target;
+    const struct lq_live_arguments *arguments;
     /* those with a `write` come first, and the absence of any last */
     const struct lq_candidate *candidates;
     size_t candidate_count;
@@ -46,13 +55,16 @@ struct lq_transition {
     struct lq_arena *arena;
     struct lq_policy_write *writes;
     size_t write_count;
-    struct lq_array objects; /* struct lq_affected *; the queues come first */
+    /* struct lq_affected *, that exist; the queues come first */
+    struct lq_array objects;
+    /* The same by name. Unless there is none, the new objects are there too. */
+    struct lq_map queues;
+    struct lq_map exchanges;
 };
 
 /*
- * Matches the policies against the objects. The caller sets `before`,
- * `arena`,  and the `wanted` of each write. LQ_OK or
- * LQ_NOMEM.
+ * Matches the policies against the objects. The caller sets `before`, `arena`,
+ * and the `wanted` and `is_operator` of each write. LQ_OK or LQ_NOMEM.
  */
 enum lq_status lq_transition_init(struct lq_transition *transition,
                                   const struct lq_topology *plan) LQ_CHECK;
@@ -67,9 +79,15 @@ lq_affected_at(const struct lq_array *objects, size_t index)
 bool lq_may_be_in_force(const struct lq_affected *object,
                         const struct lq_candidate *candidate, size_t state);
 
-/* The facts of an object on which that candidate is in force. */
-struct lq_queue_facts lq_facts_under(const struct lq_affected *object,
-                                     const struct lq_candidate *candidate);
+/*
+ * A policy, or operator policy, that may be in force in a state but not in the
+ * final state. NULL if there is none, or no `object`.
+ */
+const struct lq_candidate *lq_former_in(const struct lq_affected *object,
+                                        bool is_operator, size_t state);
+
+/* Whether each existing object of a write has its first or final policy. */
+bool lq_is_direct(const struct lq_policy_write *write, size_t state);
 
 /*
  * What a broker holds once these policies are set; they precede the others. It

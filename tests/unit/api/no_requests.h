@@ -11,13 +11,11 @@
 #include "change/apply/policy_guard.h"
 
 enum lq_status lq_policy_guard(struct lq_policy_job *job,
-                               struct lq_records_job *records,
                                const struct lq_topology *plan,
                                const struct lq_live *live,
                                struct lq_drop_consent *consent)
 {
     (void)job;
-    (void)records;
     (void)plan;
     (void)live;
     (void)consent;
