@@ -131,7 +131,7 @@ def names_a_connection_that_the_api_does_not_show(test):
     deploy(test, typed("classic"))
     with listed(test, Worker(test)):
         save(test, "d.json", typed("quorum"))
-        said = preview(test, "--live", "d.json", change=(b"/connections/", b"/connections/gone"))
+        said = preview(test, "--live", "d.json", change=(b"/connections", b"/connections/gone"))
     assert f"closes connection '{broker.HOST}:" in " ".join(said.stdout.split()), said
     assert "'?'" not in said.stdout + said.stderr, said
 
