@@ -180,6 +180,28 @@ static inline void scene_set(struct scene *scene, struct scene_line *line,
     }
 }
 
+/* Gives each declaration the turn of its batch. */
+static inline void scene_declare(struct scene *scene)
+{
+    const struct lq_write_order *const order = &scene->order;
+    struct lq_arena *const arena = scene->arena;
+
+    for (struct scene_line *at = scene->lines; at < scene->lines + scene->count;
+         ++at) {
+        if (at->is_written && !at->policy) {
+            const size_t batch =
+                at->binding
+                    ? lq_batch_of_binding(
+                          order, lq_planned_binding_of(at->binding, arena))
+                    : lq_batch_of(order, at->queue != NULL,
+                                  at->queue ? at->queue->name
+                                            : at->exchange->name);
+
+            at->turn = batch == order->count ? scene->turns : 2 * batch + 1;
+        }
+    }
+}
+
 /* Lets lq_write_order_find() choose the turns. Whether it has an order. */
 static inline bool scene_order(struct scene *scene, const struct lq_map *uses)
 {
@@ -232,20 +254,7 @@ static inline bool scene_order(struct scene *scene, const struct lq_map *uses)
                   write->replaced_in == LQ_FINAL_STATE ? scene->turns - 1
                                                        : 2 * i + 2);
     }
-    for (struct scene_line *at = scene->lines; at < scene->lines + scene->count;
-         ++at) {
-        if (at->is_written && !at->policy) {
-            const size_t batch =
-                at->binding
-                    ? lq_batch_of_binding(
-                          order, lq_planned_binding_of(at->binding, arena))
-                    : lq_batch_of(order, at->queue != NULL,
-                                  at->queue ? at->queue->name
-                                            : at->exchange->name);
-
-            at->turn = batch == order->count ? scene->turns : 2 * batch + 1;
-        }
-    }
+    scene_declare(scene);
     return order->refusals.count == 0;
 }
 

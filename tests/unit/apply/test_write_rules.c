@@ -34,7 +34,7 @@ static const char *draw_sign(struct author *author, const char *name)
     return author->is_new[(int)*name] ? "+" : "";
 }
 
-/* A dead-letter route and a TTL, each of which is there in `of` four cases. */
+/* A dead-letter route in `of` cases of four, and a TTL in as many of six. */
 static const char *draw_settings(struct author *author, unsigned of)
 {
     const char *const exchange = draw(author, 3) ? PICK(author, exchanges) : "";
@@ -51,7 +51,7 @@ static const char *draw_settings(struct author *author, unsigned of)
                                 : text;
 }
 
-static const char *draw_topology(struct author *author)
+static const char *draw_objects(struct author *author)
 {
     struct lq_arena *const arena = author->arena;
     const char *text = "";
@@ -74,6 +74,14 @@ static const char *draw_topology(struct author *author)
                              queues[i]);
         }
     }
+    return text;
+}
+
+static const char *draw_topology(struct author *author)
+{
+    struct lq_arena *const arena = author->arena;
+    const char *text = draw_objects(author);
+
     for (unsigned count = 2 + draw(author, 5); count > 0; --count) {
         const bool is_link = draw(author, 8) == 0;
         const char *const source = PICK(author, exchanges);
