@@ -142,11 +142,11 @@ def add_a_retry_loop(test, command, kind, work_keys, *options):
         if "jobs" in test.vhost.topology().policies:
             worker.reject_some("", "jobs")
 
-    deploy(test, {
+    document = {
         "queues": [queue(name, queue_type=kind) for name in ("jobs", "pause")],
         "policies": [policy("jobs", "^jobs$", **route_to("pause"), **work_keys),
-                     policy("pause", "^pause$", **route_to("jobs"), message_ttl=TTL)]},
-        traffic, command, *options)
+                     policy("pause", "^pause$", **route_to("jobs"), message_ttl=TTL)]}
+    deploy(test, document, traffic, command, *options)
     assert worker.sent
     worker.assert_all_return()
 
