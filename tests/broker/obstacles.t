@@ -68,6 +68,12 @@ run "$lilyq" diff --url "$url" "${management[@]}" quorum.ini
 exits 3 'a queue without a leader is drift'
 is "$(grep 'has no leader' <<<"$out")" "  ~ queue 'paid': has no leader" 'and only that queue'
 node_ctl eval "ra:restart_server(quorum_queues, {'${vhost}_paid', node()})." >ctl.out
+# On 3.10, deleting the queue while its new leader starts a dead-letter worker ends that
+# worker's supervisor. The node can then never start another at-least-once queue.
+node_ctl eval "
+    {ok, _, _} = ra:members({'${vhost}_paid', node()}, 60000),
+    [sys:get_state(Worker) || {_, Worker, _, _} <- supervisor:which_children(rabbit_fifo_dlx_sup)],
+    ok." >ctl.out || bail_out 'the queue got no leader'
 
 no_password_shown
 done_testing
