@@ -470,7 +470,7 @@ enum lq_status lq_records_check(struct lq_records_job *job)
     }
     job->steps = lq_alloc_array(arena, job->wanted->items.count + 1,
                                 sizeof(*job->steps));
-    job->pending.arena = arena;
+    lq_map_init(&job->pending, arena); /* sync checks a second time */
     for (size_t i = 0;
          status == LQ_OK && !arena->failed && i < job->wanted->items.count;
          ++i) {
