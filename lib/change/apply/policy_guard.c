@@ -135,7 +135,8 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
                                struct lq_drop_consent *consent)
 {
     const struct lq_live after = job->after;
-    struct lq_live between = after; /* before the operator policies */
+    struct lq_live between = after; /* before the first operator policy */
+    struct lq_array first = {.item_size = sizeof(struct lq_policy)};
     struct lq_session session = {.client = NULL};
     struct lq_array losses;
 
@@ -145,7 +146,15 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     struct lq_vhost_change change =
         lq_vhost_change_of(live, lq_whole(plan), job->diags->arena);
 
-    if (job->operators.count > 0 && job->operators.count < job->order.count) {
+    for (size_t i = 0; job->operators.count > 0 && i < job->order.count &&
+                       !job->order.writes[i]->is_operator;
+         ++i) {
+        lq_array_add(&first, job->order.writes[i]->wanted, change.arena);
+    }
+    if (first.count > 0) {
+        between.policies =
+            lq_live_with_policies(live, first.items, first.count, change.arena)
+                .policies;
         between.operator_policies = live->operator_policies;
         lq_vhost_change_add(&change, &between);
     }

@@ -431,11 +431,8 @@ static bool is_unsafe_between(const struct lq_ordering *ordering,
         !is_routed(was) || lq_rerouted_by(&was->facts, next);
     const unsigned limits = ~(unsigned)LQ_RISK_TTL;
 
-    /* the policy may yet bring a route, or make a full queue reject publishes
-     */
-    if (now->in_force.operator_policy.policy !=
-            next->in_force.operator_policy.policy &&
-        (lq_risks_of(now, next) & limits) &&
+    /* the other write may yet bring a route, a higher limit or an overflow */
+    if ((lq_risks_of(now, next) & limits) &&
         ((has_former_route && lacks_route) ||
          (lq_risks_of(&node->facts, next) & limits))) {
         return true;

@@ -78,6 +78,11 @@ static const struct {
      "queue work;messages work;+operator o work 0 max-length=2;"
      "+policy p work 0 overflow=reject-publish",
      "p o"},
+    {"an operator's limit rises before a full queue stops rejecting",
+     "queue work;messages work;policy p work 0 overflow=reject-publish;"
+     "operator o work 0 max-length=2;+policy p work 0 overflow=drop-head;"
+     "+operator o work 0 max-length=9",
+     "o p"},
     {"an alternate exchange follows the TTL behind it",
      "direct in;fanout rest;queue work;queue wait;+bind rest k wait;"
      "+policy p in 0 ae=rest;+policy q wait 0 " BACK " ttl=5",
