@@ -249,7 +249,15 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
         lq_write_order_find(&transition, &uses, &job->order);
 
     if (status == LQ_OK && job->order.needs_uses) {
+        const struct lq_diags before = *job->diags;
+
         status = count_uses(job, &transition, &uses);
+        /* the whole file needs no AMQP, if the order needs no count */
+        if (status != LQ_OK && status != LQ_NOMEM && job->records &&
+            job->order.refusals.count == 0) {
+            lq_diags_excuse(job->diags, &before);
+            status = LQ_OK;
+        }
         status = status == LQ_OK
                      ? lq_write_order_find(&transition, &uses, &job->order)
                      : status;
