@@ -49,10 +49,15 @@ for use in 'is unused' 'is bound'; do
     pika 'channel.queue_bind("b", "in", "b")'
 done
 
+# operator PATTERN KEYS: a filter that adds an operator policy
+operator() {
+    echo ".parameters = [{component: \"operator_policy\", name: \"ttl\", value: {pattern: \"$1\",
+        \"apply-to\": \"queues\", definition: {$2}}}] | .[][].vhost = \"$vhost\""
+}
+
 # operator_ttl KEYS: a filter that gives 'b' an operator policy with a TTL and these keys
 operator_ttl() {
-    echo ".parameters = [{component: \"operator_policy\", name: \"ttl\", value: {pattern: \"^b\",
-        \"apply-to\": \"queues\", definition: {\"message-ttl\": 500, $1}}}] | .[][].vhost = \"$vhost\""
+    operator '^b' "\"message-ttl\": 500, $1"
 }
 
 deploy .
@@ -61,6 +66,33 @@ like "$(steps sync --whole-file d.json)" "operator policy 'ttl'[^;]*\$" 'the way
 deploy "$(policy delay '^b' 0 "$back")"
 write "$(policy delay '^b' 0 "$back, \"overflow\": \"reject-publish\"") | $(operator_ttl '"max-length": 20')"
 like "$(steps sync --whole-file d.json)" "operator policy 'ttl'[^;]*\$" "an operator's length limit follows the policy that rejects publishes"
+
+# depth QUEUE COUNT: whether it has so many ready messages
+depth() {
+    pika "assert channel.queue_declare('$1', passive=True).method.message_count == $2"
+}
+
+deploy "$(policy full '^b' 0 '"overflow": "reject-publish"')"
+pika 'for _ in range(3): channel.basic_publish("", "b", "waits")'
+api PUT "operator-policies/$vhost/ttl" '{"pattern": "^b", "apply-to": "queues", "definition": {"max-length": 2}}'
+write "$(policy full '^b' 0 '"overflow": "drop-head"') | $(operator '^b' '"max-length": 9')"
+apply d.json "${managed[@]}" --whole-file --update --policies
+exits 0 "an operator's limit rises before a full queue stops rejecting publishes"
+ok 'and no message is dropped' depth b 3
+
+deploy .
+pika 'channel.basic_publish("", "b", "waits")'
+write "$retries | $(operator '^(a|b)' '"message-ttl": 900000')"
+on_broker sync --yes --whole-file d.json
+exits 0 'sync takes a queue for one in use although the statistics lack its message'
+
+# The order of this change asks for counts, but is safe without them.
+deploy "$other | $(policy all . 0 '"dead-letter-exchange": "rest"')"
+write "$other | $(policy all . 0 '"dead-letter-exchange": "dlx"') | .exchanges += [{name: \"dlx\", type: \"fanout\"}] |
+    .queues += [{name: \"dead\"}] | .bindings += [{source: \"dlx\", destination: \"dead\"}] | .[][].vhost = \"$vhost\""
+reserve_port
+run "$lilyq" apply --url "${url/:$BROKER_PORT/:$closed_port}" "${managed[@]}" --whole-file --policies d.json
+exits 0 'the whole file is ordered without AMQP'
 
 # The exchange 'in' gives up messages that its alternate exchange has kept so far.
 unrouted='.queues += [{name: "c"}] | .bindings = [{source: "rest", destination: "c"}]'
@@ -135,6 +167,11 @@ ok 'and a message then waits, and returns' returns
 
 bound='.bindings += [{source: "in", destination: "b"}]'
 delay=$(policy delay '^b' 0 "$back, \"message-ttl\": 500")
+deploy "$(policy old '^(b|new)' 0 '"max-length": 9000')"
+write "$(policy delay '^new' 0 "$back, \"message-ttl\": 500") |
+    .queues += [{name: \"new\"}] | .bindings = [{source: \"in\", destination: \"new\"}]"
+on_broker sync --yes --owns-vhost d.json
+like "$status $err" "^4 .*queue 'new' would get messages before" 'sync refuses a TTL that ties until a deletion'
 deploy "$(policy old '^b' 1 '"max-length": 9000')"
 write "$retries | $bound | $delay"
 refuses_order 'a TTL that only a deletion puts in force' sync --owns-vhost

@@ -206,7 +206,25 @@ enum lq_status lq_write_order_find(struct lq_transition *transition,
     return lq_arena_status(arena, LQ_OK);
 }
 
-void lq_refuse_late_ttls(const struct lq_array *states, struct lq_diags *diags)
+/* Whether a queue has no TTL under one of the policies that may be in force. */
+static bool may_lack_ttl(const struct lq_queue_graph *graph,
+                         const struct lq_queue_node *node)
+{
+    struct lq_queue_facts facts = node->facts;
+    struct lq_winners winners =
+        lq_winners_of(&graph->policies, lq_target_of_type(node->type),
+                      node->queue->name, graph->arena);
+    bool lacks = false;
+
+    while (lq_winners_next(&winners, &facts.in_force)) {
+        lacks |= lq_setting_of(&facts, "x-message-ttl").number < 0 &&
+                 !lq_is_migration_policy(facts.in_force.policy.policy);
+    }
+    return lacks;
+}
+
+void lq_refuse_late_ttls(const struct lq_array *states, size_t ordered,
+                         struct lq_diags *diags)
 {
     const struct lq_queue_graph *const first = states->items;
     const struct lq_queue_graph *const last = &first[states->count - 1];
@@ -216,15 +234,17 @@ void lq_refuse_late_ttls(const struct lq_array *states, struct lq_diags *diags)
         const char *const name = node->queue->name;
         bool is_late = false;
 
-        for (const struct lq_queue_graph *at = first + 1; at < last; ++at) {
+        if (!lq_setting_of(&node->facts, "x-message-ttl").policy ||
+            lq_could_be_entered(lq_graph_node(first, name))) {
+            continue;
+        }
+        for (const struct lq_queue_graph *at = first + ordered + 1; at < last;
+             ++at) {
             const struct lq_queue_node *const then = lq_graph_node(at, name);
 
-            is_late |=
-                lq_could_be_entered(then) && then->ttl < 0 &&
-                !lq_is_migration_policy(then->facts.in_force.policy.policy);
+            is_late |= lq_could_be_entered(then) && may_lack_ttl(at, then);
         }
-        if (is_late && lq_setting_of(&node->facts, "x-message-ttl").policy &&
-            !lq_could_be_entered(lq_graph_node(first, name))) {
+        if (is_late && !may_lack_ttl(last, node)) {
             lq_error(diags, NULL, "%s",
                      refusal_of("queue", name, diags->arena));
         }

@@ -62,8 +62,11 @@ size_t lq_batch_of_binding(const struct lq_write_order *order,
 /*
  * Refuses what breaks rule 2 in a run whose later writes have a fixed place:
  * operator policies after a replacement, and deletions. `states` has the
- * struct lq_queue_graph before the run, and after each of its phases.
+ * struct lq_queue_graph before the run, and after each of its phases. Those up
+ * to the index `ordered` are passed over: lq_write_order_find() has chosen
+ * them.
  */
-void lq_refuse_late_ttls(const struct lq_array *states, struct lq_diags *diags);
+void lq_refuse_late_ttls(const struct lq_array *states, size_t ordered,
+                         struct lq_diags *diags);
 
 #endif

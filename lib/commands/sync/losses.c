@@ -26,6 +26,7 @@ struct vhost_check {
     struct lq_steps steps;
     struct lq_run_part *migration; /* that these steps have; or NULL */
     struct lq_vhost_change change;
+    size_t ordered; /* the last state before an operator policy of apply */
 };
 
 static enum step_phase phase_of(const struct lq_step *step)
@@ -54,6 +55,9 @@ static void add_states(struct vhost_check *check, struct lq_live live)
         const bool deletes = step->kind == LQ_STEP_DELETE_RECORD;
 
         phase = phase_of(step) > phase ? phase_of(step) : phase;
+        if (step->kind == LQ_STEP_SET_RECORD && !check->migration) {
+            check->ordered = check->change.states.count - 1;
+        }
         if (step->record) {
             lq_live_take_operator_policy(&live, step->record, deletes);
         }
@@ -219,7 +223,8 @@ static enum lq_status check_vhost(struct vhost_check *check,
         lq_warn_neighbour_limits(&check->change, run->diags);
         /* the policies of entries are set first, and as one state */
         if (!vhost || vhost->all->entries || run->wanted.records) {
-            lq_refuse_late_ttls(&check->change.states, run->diags);
+            lq_refuse_late_ttls(&check->change.states, check->ordered,
+                                run->diags);
         }
         status = lq_run_check_unbound(run, session, check->vhost, &check->steps,
                                       &check->change);
