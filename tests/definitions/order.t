@@ -133,11 +133,11 @@ refuses_order() {
     like "$status $err" "^4 .*queue 'b' would get messages before" "a dry run of $2 refuses $1"
     [[ $2 == apply ]] || set -- "$@" --yes
     on_broker "${@:2}" d.json
-    like "$status $err" "^4 .*queue 'b' would get messages before.*first deploy only" 'and so does the run'
+    like "$status $err" "^4 .*queue 'b' would get messages before.*Deploy in two runs" 'and so does the run'
     is "$(contents)" "$before" 'before its first write'
 }
 
-# returns: whether a message that is published to 'in' passes 'b', and arrives in 'a'
+# returns: whether a message that is published to 'in' passes the delay queue, and arrives in 'a'
 returns() {
     pika 'import time
 channel.basic_publish("in", "", "retry")
@@ -172,10 +172,19 @@ write "$(policy delay '^new' 0 "$back, \"message-ttl\": 500") |
     .queues += [{name: \"new\"}] | .bindings = [{source: \"in\", destination: \"new\"}]"
 on_broker sync --yes --owns-vhost d.json
 like "$status $err" "^4 .*queue 'new' would get messages before" 'sync refuses a TTL that ties until a deletion'
+cp d.json whole.json
+jq "$(policy first '^new$' 1 "$back, \"message-ttl\": 500") | .queues += [{name: \"new\"}]" before.json >d.json
+for file in d.json whole.json; do
+    on_broker sync --yes --owns-vhost "$file"
+    exits 0 'a run of the advice passes'
+done
+ok 'and a message then waits, and returns' returns
+
 deploy "$(policy old '^b' 1 '"max-length": 9000')"
 write "$retries | $bound | $delay"
 refuses_order 'a TTL that only a deletion puts in force' sync --owns-vhost
-for filter in "$delay" "$retries | $bound | $delay"; do
+first="$(policy old '^b' 1 '"max-length": 9000') | $(policy first '^b$' 2 "$back, \"message-ttl\": 500")"
+for filter in "$first" "$retries | $bound | $delay"; do
     write "$filter"
     on_broker sync --yes --owns-vhost d.json
     exits 0 'a run of the advice passes'
@@ -193,5 +202,11 @@ for filter in "$way_back" "$way_back | $bound"; do
     exits 0 'a run of the advice passes'
 done
 ok 'and a message then waits, and returns' returns
+
+deploy "$(policy ttl '^b' 0 '"message-ttl": 500')"
+write "$(operator_ttl '')"
+on_broker sync --yes --whole-file --owns-vhost d.json
+is "$status $(api GET "policies/$vhost" | jq length) $(api GET "operator-policies/$vhost" | jq length)" '0 0 1' \
+    'sync moves a TTL from a policy to an operator policy'
 
 done_testing

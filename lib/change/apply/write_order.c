@@ -77,9 +77,10 @@ static const char *refusal_of(const char *kind, const char *name,
     return lq_format(arena,
                      "%s '%s' would get messages before its new policy is in "
                      "force, so they could be dropped or never expire, and no "
-                     "other order is safe: first deploy only the settings of "
-                     "that %s, with a policy that matches it alone, and then "
-                     "the rest, with the new routes to it",
+                     "other order is safe. Deploy in two runs: first add only "
+                     "that %s, without new routes to it, and a policy with its "
+                     "settings that matches it alone and outranks the others; "
+                     "then deploy the whole change",
                      kind, name, kind);
 }
 
