@@ -467,6 +467,7 @@ bool lq_is_direct(const struct lq_policy_write *write, size_t state)
 
             if (at->is_operator == write->is_operator &&
                 lq_may_be_in_force(object, at, state) &&
+                !lq_may_be_in_force(object, at, state - 1) &&
                 !lq_may_be_in_force(object, at, 0) &&
                 !lq_may_be_in_force(object, at, LQ_FINAL_STATE)) {
                 return false;

@@ -86,7 +86,10 @@ bool lq_may_be_in_force(const struct lq_affected *object,
 const struct lq_candidate *lq_former_in(const struct lq_affected *object,
                                         bool is_operator, size_t state);
 
-/* Whether each existing object of a write has its first or final policy. */
+/*
+ * Whether the write that leads to a state puts no policy in force for an
+ * existing object, except its first or its final one.
+ */
 bool lq_is_direct(const struct lq_policy_write *write, size_t state);
 
 /*

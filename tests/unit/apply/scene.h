@@ -250,6 +250,8 @@ static inline bool scene_order(struct scene *scene, const struct lq_map *uses)
     for (size_t i = 0; i < order->count; ++i) {
         const struct lq_policy_write *const write = order->writes[i];
 
+        assert_true(write->set_in != LQ_FINAL_STATE ||
+                    order->refusals.count > 0);
         scene_set(scene, &scene->lines[write->wanted - wanted], 2 * i + 2,
                   write->replaced_in == LQ_FINAL_STATE ? scene->turns - 1
                                                        : 2 * i + 2);

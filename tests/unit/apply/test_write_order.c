@@ -161,6 +161,20 @@ static void takes_no_unknown_count_for_zero(void **state)
     assert_false(scene.order.needs_uses);
 }
 
+/* Such a queue has a third policy for a while, whatever the later order is. */
+static void goes_on_after_a_policy_of_entries_is_outranked(void **state)
+{
+    struct fixture *const fixture = *state;
+    struct scene scene;
+
+    scene_read(&scene,
+               "queue a;queue c;+policy all . 2 ttl=5;policy p c 0;"
+               "+policy p a 3 ttl=6;+policy lilyq-dlq c 1 ttl=9",
+               &fixture->arena);
+    assert_true(scene_order(&scene, &scene.uses));
+    assert_string_equal(scene_order_text(&scene), "lilyq-dlq p all");
+}
+
 static void awaits_only_what_a_later_change_relies_on(void **state)
 {
     struct fixture *const fixture = *state;
@@ -223,6 +237,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(chooses_these_orders),
         TEST(takes_no_unknown_count_for_zero),
+        TEST(goes_on_after_a_policy_of_entries_is_outranked),
         TEST(awaits_only_what_a_later_change_relies_on),
         TEST(the_judge_finds_unsafe_orders),
     };
