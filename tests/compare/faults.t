@@ -55,6 +55,15 @@ exits 0 'a line may be replaced as it is meant'
 ONLY='^plan -o dot' wrapped offline.t 'release | sed /^digraph/d'
 like "$status $out" '^1 .*stdout - digraph' 'but not lost'
 
+moves="release | jq '.queues |= sort_by(tojson | test(\"quorum\"))'"
+wrapped offline.t "$moves"
+like "$status $out" '^1 .*[.]queues' 'an item in another place fails'
+printf '[a reason]\ncommand = ^plan\nmoved = quorum\n' >meant.ini
+wrapped offline.t "$moves"
+exits 0 'unless it may move'
+wrapped offline.t "release | jq 'del(.queues[] | select(tojson | test(\"quorum\")))'"
+like "$status $out" '^1 .*[.]queues - ' 'but it may not be lost'
+
 ONLY=nothing wrapped offline.t release
 like "$status $out" '^1 Bail out' 'a filter that leaves nothing fails'
 

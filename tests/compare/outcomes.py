@@ -100,6 +100,26 @@ def stdout_differences(old, new):
     return by_line if EXACT and not found else found
 
 
+def with_last(value, pattern):
+    """Return a JSON value in whose lists the items that match come last, in their order."""
+    if isinstance(value, dict):
+        return {key: with_last(member, pattern) for key, member in value.items()}
+    if isinstance(value, list):
+        return sorted(value, key=lambda item: bool(re.search(pattern, json.dumps(item))))
+    return value
+
+
+def with_moved(outcome, pattern):
+    """Return an outcome in which the place of the matching writes and items is not seen."""
+    moved = [line for line in outcome.writes if re.search(pattern, line)]
+    writes = in_fixed_order(line for line in outcome.writes if line not in moved) + moved
+    try:
+        stdout = json.dumps(with_last(json.loads(outcome.stdout), pattern))
+    except ValueError:
+        stdout = outcome.stdout
+    return replace(outcome, writes=writes, stdout=stdout)
+
+
 def differences(command, old, new):
     """Return a line for each difference between two outcomes that is not meant."""
     meant = [MEANT[reason] for reason in MEANT.sections()
@@ -115,6 +135,8 @@ def differences(command, old, new):
         old, new = (replace(outcome, writes=in_fixed_order(
             line for line in outcome.writes if not re.search(pattern, line)))
                     for outcome in (old, new))
+    for pattern in filter(None, (entry.get("moved") for entry in meant)):
+        old, new = (with_moved(outcome, pattern) for outcome in (old, new))
     found = []
     if old.status != new.status:
         found.append(f"status was {old.status} and is {new.status}")
