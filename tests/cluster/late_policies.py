@@ -23,6 +23,13 @@ PLAN = json.dumps({
 CONTROL = """{{ok, Queue}} = rabbit_amqqueue:lookup(
         rabbit_misc:r(<<"{vhost}">>, queue, <<"jobs.wait">>)),
     sys:{action}(amqqueue:get_pid(Queue))."""
+# A node that was cut off may learn of its own new queue only after the declaration.
+AWAIT = """Await = fun Again(Left) when Left > 0 ->
+        case rabbit_amqqueue:lookup(rabbit_misc:r(<<"{vhost}">>, queue, <<"jobs.wait">>)) of
+            {{ok, _}} -> ok;
+            _ -> timer:sleep(100), Again(Left - 1)
+        end end,
+    Await(600)."""
 STALL_SECONDS = 1.5  # in which a run that does not wait has made its binding
 
 
@@ -34,6 +41,7 @@ def before_the_policy(test, action):
     for name in "jobs", "jobs.wait":
         channel.queue_declare(name, durable=True, arguments=CLASSIC)
     broker.disconnect(channel)
+    evaluate(VICTIM, AWAIT.format(vhost=test.vhost.name))
     test.file = test.file.with_name("shop.json")
     request = f"PUT /api/policies/{test.vhost.name}/delay ".encode()
     with relay.Relay(broker.setting("API_PORT"), Before, request, [action]) as link:
