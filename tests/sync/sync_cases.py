@@ -53,8 +53,8 @@ def lists_every_change_and_takes_the_reviewed_steps(test):
     test.fill(range(30))
     listed = run(test, AFTER, "sync", "-n", *AGAINST, status=3).stdout
     assert [line for line in listed.splitlines() if line[:2] in ("+ ", "~ ", "- ")] == [
-        "+ declare queue 'new'",
         "~ set policy 'cap'",
+        "+ declare queue 'new'",
         "+ bind queue 'new' to exchange 'shop' with key 'new'",
         "~ replace queue 'jobs'",
         "- unbind queue 'jobs' from exchange 'shop' with key 'former'",
