@@ -17,7 +17,7 @@ V ?= 0
 # -Werror: a warning ends the build.
 STRICT ?=
 
-DEPS := inih jansson libcurl librabbitmq openssl libpcre2-8 zlib
+DEPS := inih jansson libcurl librabbitmq openssl libpcre2-8 libutf8proc zlib
 WARNINGS := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes \
 	-Wmissing-prototypes -Wold-style-definition -Wcast-qual -Wundef \
 	-Wpointer-arith -Wwrite-strings -Wvla -Wformat=2 -Wswitch-enum $(STRICT)

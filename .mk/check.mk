@@ -67,7 +67,7 @@ $(PEER_TESTS:%.c=$(BUILD)/%): $(PEER_PARTS:%.c=$(BUILD)/obj/%.o)
 $(PURE_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a
 	@mkdir -p $(@D)
 	$(call say,LINK,$@)$(CC) $(LDFLAGS) -o $@ $^ -lcmocka \
-		$(shell $(PKG_CONFIG) --libs jansson libcrypto libpcre2-8 zlib) -lm
+		$(shell $(PKG_CONFIG) --libs jansson libcrypto libpcre2-8 libutf8proc zlib) -lm
 
 # A function that a test defines replaces that of the library.
 $(LINKED_BINARIES): $(BUILD)/%: $(BUILD)/obj/%.o $(BUILD)/liblilyq.a

@@ -6,7 +6,7 @@ ZIG ?= zig
 CROSS := $(BUILD)/cross
 CROSS_TARGETS ?= aarch64-macos x86_64-freebsd x86-linux-gnu arm-linux-musleabihf
 CROSS_HEADERS := amqp*.h rabbitmq-c curl ini.h jansson*.h openssl pcre2.h toml++ \
-	zconf.h zlib.h
+	utf8proc.h zconf.h zlib.h
 CROSS_INCLUDES = /usr/include /usr/include/$(shell $(CC) -print-multiarch)
 
 # What `uname -s` says on the system of a target.

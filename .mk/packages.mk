@@ -4,7 +4,8 @@
 TOML_PACKAGES := $(if $(filter no,$(TOML)),,g++ libtomlplusplus-dev)
 HTML_PACKAGES := mandoc
 BUILD_PACKAGES := $(TOML_PACKAGES) gcc libc6-dev make pkgconf libinih-dev librabbitmq-dev \
-	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev zlib1g-dev $(HTML_PACKAGES)
+	libjansson-dev libssl-dev libcurl4-openssl-dev libpcre2-dev libutf8proc-dev zlib1g-dev \
+	$(HTML_PACKAGES)
 DEMO_PACKAGES := $(BUILD_PACKAGES) rabbitmq-server curl openssl python3-pika
 TEST_PACKAGES := $(BUILD_PACKAGES) libcmocka-dev rabbitmq-server amqp-tools \
 	ca-certificates clang curl openssl graphviz jq libclang-rt-dev lld locales-all \
@@ -19,7 +20,7 @@ DEB_LINT_PACKAGES := $(DEB_PACKAGES) lintian
 # Their code is in the static program, beside libcurl and the compiler's libraries.
 # The OpenSSL of Debian 13 needs zstd.
 LINKED_PACKAGES := libc6-dev libinih-dev libjansson-dev libpcre2-dev librabbitmq-dev \
-	libssl-dev libtomlplusplus-dev libzstd-dev zlib1g-dev
+	libssl-dev libtomlplusplus-dev libutf8proc-dev libzstd-dev zlib1g-dev
 DIST_PACKAGES := $(sort $(BUILD_PACKAGES) $(LINKED_PACKAGES)) g++ cmake dpkg-dev
 DIST_TEST_PACKAGES := rabbitmq-server curl git jq openssl python3
 PACKAGING_TEST_PACKAGES := $(DEB_PACKAGES) buildah debootstrap debian-archive-keyring \

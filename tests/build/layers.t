@@ -124,12 +124,14 @@ is "$(users '(rabbitmq-c/|amqp).*' 'lib/broker/amqp/[a-z_]*\.[ch]')" '' \
     'rabbitmq-c is used in broker/amqp/ only'
 is "$(imports lib cli ! -path 'lib/broker/amqp/*' | grep '^amqp_')" '' \
     'other folders use only its constants'
-is "$(users 'openssl/.*' 'lib/(core/base/(sha256|base64|text)|broker/(amqp/tls|connection))\.c')" '' \
-    'OpenSSL is used in sha256.c, base64.c, text.c, broker/amqp/tls.c and connection.c only'
+is "$(users 'openssl/.*' 'lib/(core/base/(sha256|base64)|broker/(amqp/tls|connection))\.c')" '' \
+    'OpenSSL is used in sha256.c, base64.c, broker/amqp/tls.c and connection.c only'
 is "$(users 'curl/.*' 'lib/broker/http/[a-z_]*\.[ch]')" '' \
     'libcurl is used in broker/http/ only'
 is "$(users 'pcre2\.h' 'lib/core/policy/pcre\.c')" '' \
     'PCRE2 is used in policy/pcre.c only'
+is "$(users 'utf8proc\.h' 'lib/core/base/text\.c')" '' \
+    'utf8proc is used in base/text.c only'
 is "$(users 'zlib\.h' 'lib/core/base/inflate\.c')" '' \
     'zlib is used in base/inflate.c only'
 is "$(grep -rlE '"broker/(http|amqp)/(link|wire|carrier)\.h"' lib cli |
@@ -144,7 +146,7 @@ own+='|time\.h|unistd\.h'
 # The compiler has this header too.
 is "$(users 'sanitizer/.*' 'lib/core/base/arena\.c')" '' 'only the arena calls a sanitizer'
 own+='|sanitizer/asan_interface\.h'
-known="$own|jansson\.h|ini\.h|pcre2\.h|zlib\.h|curl/curl\.h|openssl/[a-z0-9_]*\.h"
+known="$own|jansson\.h|ini\.h|pcre2\.h|utf8proc\.h|zlib\.h|curl/curl\.h|openssl/[a-z0-9_]*\.h"
 known+='|(rabbitmq-c/|amqp)[a-z_]*\.h'
 is "$(grep -rn --include='*.[ch]' '^#include <' lib cli |
     grep -Ev "#include <($known)>")" '' 'no other library is used'

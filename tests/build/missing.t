@@ -24,7 +24,7 @@ make_with() {
         CC=: CXX=: AR=: LIB_SOURCES=lib/core/base/clock.c CLI_SOURCES=cli/toml.c "$@"
 }
 
-provide jansson libcurl openssl libpcre2-8 zlib
+provide jansson libcurl openssl libpcre2-8 libutf8proc zlib
 make_with -j4
 like "$status $err" '^2 .*cannot find these libraries: inih librabbitmq tomlplusplus\. ' \
     'make names exactly the missing libraries'

@@ -17,7 +17,7 @@ tar -xzf "$archive" -C empty --strip-components=1 || bail_out 'the archive does 
 for file in man/man1/lilyq-{sync,init}.1 man/man7/lilyq-{guide,lily,deploy,incident}.7 \
     doc/lilyq/html/{index.html,manual.css,lilyq-sync.1.html,lilyq-guide.7.html} \
     {bash-completion/completions/lilyq,zsh/site-functions/_lilyq,fish/vendor_completions.d/lilyq.fish} \
-    doc/lilyq/licences/{curl,glibc,jansson,libinih,librabbitmq,openssl,pcre2,tomlplusplus,zlib} \
+    doc/lilyq/licences/{curl,glibc,jansson,libinih,librabbitmq,openssl,pcre2,tomlplusplus,utf8proc,zlib} \
     doc/lilyq/licences/common-licenses/Apache-2.0; do
     ok "it has share/$file" test -s "empty/share/$file"
 done

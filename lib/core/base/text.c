@@ -7,13 +7,12 @@
 #include <inttypes.h>
 #include <locale.h>
 #include <math.h>
-#include <openssl/asn1.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utf8proc.h>
 
 #define UTF8_MAX_BYTES 4
-#define LAST_CODE_POINT 0x10ffffU
 
 enum lq_number lq_parse_u64(const char *text, uint64_t *out)
 {
@@ -110,11 +109,10 @@ size_t lq_utf8_decode(const char *text, size_t length, uint32_t *out)
         *out = *bytes;
         return 1;
     }
-    unsigned long code = 0;
-    const int size =
-        UTF8_getc(bytes, (int)lq_min_size(length, UTF8_MAX_BYTES), &code);
-    /* OpenSSL refuses surrogates and overlong forms, but not these */
-    if (size <= 0 || code > LAST_CODE_POINT) {
+    utf8proc_int32_t code = 0;
+    const utf8proc_ssize_t size = utf8proc_iterate(
+        bytes, (utf8proc_ssize_t)lq_min_size(length, UTF8_MAX_BYTES), &code);
+    if (size <= 0) {
         return 0;
     }
     *out = (uint32_t)code;
@@ -123,9 +121,12 @@ size_t lq_utf8_decode(const char *text, size_t length, uint32_t *out)
 
 size_t lq_utf8_encode(uint32_t code, char *out)
 {
-    const int size = UTF8_putc((unsigned char *)out, UTF8_MAX_BYTES, code);
-
-    return size > 0 ? (size_t)size : 0;
+    /* utf8proc_encode_char() would encode a surrogate */
+    if (!utf8proc_codepoint_valid((utf8proc_int32_t)code)) {
+        return 0;
+    }
+    return (size_t)utf8proc_encode_char((utf8proc_int32_t)code,
+                                        (utf8proc_uint8_t *)out);
 }
 
 char *lq_digits(uint64_t number, char out[LQ_DIGITS_BYTES])
