@@ -169,6 +169,12 @@ def delayed_retry():
     return policy({"delayed-retry-type": "all", "delayed-retry-min": 1000})
 
 
+def delivery_time():
+    declare("quorum")
+    publish({"x-opt-delivery-time": int(time.time() + 3600) * 1000})
+    return not channel.basic_get(NAME)[0]
+
+
 def quorum_counts_headers():
     declare("quorum", max_length_bytes=2500)
     for _ in range(5):
