@@ -280,6 +280,19 @@ def target_group_size():
     return policy({"target-group-size": 3})
 
 
+def member_placement_tag():
+    return policy({"member-placement-tag": "zone"}) and is_compared(
+        "quorum", "member_placement_tag", "zone", "rack")
+
+
+def stream_initial_offset():
+    return is_compared("stream", "stream_initial_offset", 5, 6)
+
+
+def refuses_small_segments():
+    return not policy({"stream-max-segment-size-bytes": 4095})
+
+
 def classic_version_1():
     return declare("classic", queue_version=1)
 
@@ -297,9 +310,17 @@ def limits_binding_keys():
     return False
 
 
-def limits_pattern_length():
-    body = {"pattern": "a" * 1025, "definition": {"max-length": 1}}
+def refuses_pattern(length):
+    body = {"pattern": "a" * length, "definition": {"max-length": 1}}
     return not ask(f"policies/{VHOST}/{NAME}", body)
+
+
+def limits_pattern_length():
+    return refuses_pattern(4097)
+
+
+def limits_pattern_to_1024():
+    return refuses_pattern(1025)
 
 
 def topic_permission_needs_exchange():
@@ -308,10 +329,11 @@ def topic_permission_needs_exchange():
 
 
 def deletes_topic_permissions():
+    # over HTTP, since 4.4 closes the connections of a user whose permissions change
     path = f"topic-permissions/{VHOST}/{LOGIN.partition(':')[0]}"
-    channel.exchange_declare(NAME, "topic")
-    ask(path, {"exchange": NAME, "write": ".*", "read": ".*"})
-    channel.exchange_delete(NAME)
+    assert ask(f"exchanges/{VHOST}/{NAME}", {"type": "topic"})
+    assert ask(path, {"exchange": NAME, "write": ".*", "read": ".*"})
+    assert ask(f"exchanges/{VHOST}/{NAME}", method="DELETE")
     return NAME not in str(ask(path))
 
 

@@ -418,11 +418,12 @@ same got want 'and set what they say for these names'
 
 # --- size -----------------------------------------------------------------------
 
-# A pattern may have 1024 bytes. Older releases let it be compiled to 65536; a
-# letter takes two of them, and 17 are for what is around.
+# A pattern may have 1024 bytes, or 4096. Older releases let it be compiled to
+# 65536; a letter takes two of them, and 17 are for what is around.
 new_vhost
 limit=32759
 ! at_least 4.3 || limit=1019
+! at_least 4.3.8 || limit=4091
 letters() {
     printf '^(%s)\\z' "$(head -c "$1" /dev/zero | tr '\0' a)"
 }

@@ -37,6 +37,28 @@ for format in text junit github sarif; do
         "$out_file" | sort -u | wc -l)" 5 "$format has all of them"
 done
 
+cat >zones.json <<'END'
+{"queues": [{"name": "a", "arguments": {"x-queue-type": "quorum", "x-member-placement-tag": "zone"}},
+            {"name": "b", "arguments": {"x-queue-type": "stream", "x-max-length-bytes": 9000000000, "x-stream-initial-offset": 7}}],
+ "policies": [{"name": "p", "pattern": "^a", "definition": {"member-placement-tag": "zone", "delivery-limit": -1}}]}
+END
+finds 0 '4.4 takes its new keys' --broker-version 4.4 zones.json
+run "$lilyq" lint --broker-version 4.3 zones.json
+has "$out" "'member-placement-tag' is no policy key before RabbitMQ 4.4" 'and 4.3 does not'
+
+# long_pattern BYTES: a file with a policy whose pattern is so long.
+long_pattern() {
+    jq -n --argjson bytes "$1" '{queues: [{name: "a"}], policies: [{name: "p",
+        pattern: ("a|" + "z" * ($bytes - 2)), definition: {"queue-version": 2}}]}' >long.json
+}
+long_pattern 4096
+finds 0 '4.4 takes a pattern of 4096 bytes' --broker-version 4.4 long.json
+run "$lilyq" lint --broker-version 4.3 long.json
+has "$out" 'at most 1024 bytes on RabbitMQ 4.3' 'not every 4.3 does'
+long_pattern 4097
+run "$lilyq" lint --broker-version 4.4 long.json
+has "$out" 'at most 4096 bytes on RabbitMQ 4.4' 'and 4.4 takes no longer one'
+
 cat >plugin.json <<'END'
 {"exchanges": [{"name": "later", "type": "x-delayed-message", "arguments": {"x-delayed-type": "direct"}},
                {"name": "spread", "type": "x-consistent-hash"}]}

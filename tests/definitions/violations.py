@@ -48,6 +48,7 @@ KEYS = {
     "max-length": ("classic", [2**62]),
     "max-length-bytes": ("classic", [2**62]),
     "max-priority": ("classic", [255, 256]),
+    "member-placement-tag": ("quorum", ["zone", ""]),
     "message-ttl": ("classic", YEARS),
     "overflow": ("classic", ["drop-head", "reject-publish", "reject-publish-dlx"]),
     "queue-leader-locator": ("quorum", LOCATORS),
@@ -57,10 +58,11 @@ KEYS = {
     "quorum-initial-group-size": ("quorum", [3]),
     "single-active-consumer": ("classic", [False]),
     "stream-filter-size-bytes": ("stream", [16, 15, 255, 256]),
-    "stream-max-segment-size-bytes": ("stream", [3000000000, 3000000001]),
+    "stream-initial-offset": ("stream", [2**62 - 1, 2**62]),
+    "stream-max-segment-size-bytes": ("stream", [3000000000, 3000000001, 4095, 4096]),
 }
 # No policy has these, but for all that lilyq knows a plugin might add them.
-ARGUMENTS_ONLY = ["quorum-initial-group-size", "single-active-consumer"]
+ARGUMENTS_ONLY = ["quorum-initial-group-size", "single-active-consumer", "stream-initial-offset"]
 POLICY_KEYS = {
     "alternate-exchange": ["e"],
     "federation-upstream": ["u"],
@@ -148,7 +150,7 @@ def policies():
         yield {**usual, "definition": definition}
     for scope in "exchanges", "queues", "classic_queues", "quorum_queues", "streams":
         yield {**usual, "apply-to": scope}
-    for pattern in "z" * 1024, "z" * 1025, "(", "[z-a]", r"^z[\w.-]":
+    for pattern in "z" * 1024, "z" * 1025, "z" * 4096, "z" * 4097, "(", "[z-a]", r"^z[\w.-]":
         yield {**usual, "pattern": pattern}
 
 

@@ -187,8 +187,8 @@ const char *lq_lint_unverified(struct lq_version version,
 {
     return !lq_broker_may(version, LQ_DOES_TESTED)
                ? lq_format(arena,
-                           "the findings were verified on RabbitMQ 3.10, 4.0 "
-                           "and 4.3, and may not hold on %u.%u",
+                           "the findings were verified on RabbitMQ 3.10 to "
+                           "4.4, and may not hold on %u.%u",
                            version.major, version.minor)
                : NULL;
 }

@@ -212,7 +212,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             ONLY_ENTRIES("LQ063 reports it")),
     [LQ_LINT_VERSION_NOT_SHOWN] =
         ROW("LQ029", "version-not-shown", NOTE, ALWAYS,
-            "the findings were verified on RabbitMQ 3.10, 4.0 and 4.3 only",
+            "the findings were verified on RabbitMQ 3.10 to 4.4 only",
             "read the findings with care"),
     [LQ_LINT_IGNORE_UNKNOWN_CODE] = ROW(
         "LQ030", "ignore-unknown-code", WARNING, ALWAYS,

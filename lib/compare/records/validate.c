@@ -78,8 +78,9 @@ static const struct member_rule {
 static const char operator_keys[] =
     "delayed-retry-max, delayed-retry-min, delayed-retry-type, delivery-limit, "
     "expires, ha-mode, ha-params, ha-sync-mode, max-in-memory-bytes, "
-    "max-in-memory-length, max-length, max-length-bytes, message-ttl, "
-    "overflow, queue-master-locator, queue-version, target-group-size";
+    "max-in-memory-length, max-length, max-length-bytes, "
+    "member-placement-tag, message-ttl, overflow, queue-master-locator, "
+    "queue-version, target-group-size";
 
 struct record_problems {
     struct lq_arena *arena;

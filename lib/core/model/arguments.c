@@ -33,6 +33,7 @@ static const struct argument_row rows[] = {
     {"x-max-length", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
     {"x-max-length-bytes", CLASSIC | QUORUM | STREAM, LQ_DOES_ALWAYS},
     {"x-max-priority", CLASSIC, LQ_DOES_ALWAYS},
+    {"x-member-placement-tag", QUORUM, LQ_DOES_MEMBER_PLACEMENT_TAG},
     {"x-message-ttl", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
     {"x-overflow", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
     {"x-queue-leader-locator", QUORUM | STREAM, LQ_DOES_ALWAYS},
@@ -44,6 +45,7 @@ static const struct argument_row rows[] = {
     {"x-quorum-initial-group-size", QUORUM, LQ_DOES_ALWAYS},
     {"x-single-active-consumer", CLASSIC | QUORUM, LQ_DOES_ALWAYS},
     {"x-stream-filter-size-bytes", STREAM, LQ_DOES_COMPARES_STREAM_FILTER_SIZE},
+    {"x-stream-initial-offset", STREAM, LQ_DOES_STREAM_INITIAL_OFFSET},
     {"x-stream-max-segment-size-bytes", STREAM, LQ_DOES_ALWAYS},
 };
 

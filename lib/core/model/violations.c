@@ -12,6 +12,7 @@
 
 #define TOPIC_HASHES_MAX 2
 #define HASH_WEIGHT_MAX 10000
+#define RAISED_PATTERN_MAX_LENGTH ((size_t)4096)
 
 /* What a key belongs to, and how it is checked; a set of bits. */
 enum {
@@ -28,7 +29,7 @@ enum {
     OPTIONAL = 1 << 10 /* a broker's setup decides whether it has the key */
 };
 
-enum value_form { AN_INTEGER, A_STRING, AN_AGE, A_BOOLEAN, ANY_FORM };
+enum value_form { AN_INTEGER, A_STRING, A_NAME, AN_AGE, A_BOOLEAN, ANY_FORM };
 
 struct value_rule {
     const char *key;
@@ -44,12 +45,15 @@ struct value_rule {
 #define INTEGER(least, most) AN_INTEGER, least, most, NULL
 #define FROM(least) INTEGER(least, INT64_MAX)
 #define STRING(words) A_STRING, 0, 0, words
+#define NAME A_NAME, 0, 0, NULL
 #define AGE AN_AGE, 0, 0, NULL
 #define BOOLEAN A_BOOLEAN, 0, 0, NULL
 #define ANYTHING ANY_FORM, 0, 0, NULL
 
 #define TEN_YEARS_MILLIS INT64_C(315360000000)
+#define SEGMENT_MIN 4096                /* bytes */
 #define SEGMENT_MAX INT64_C(3000000000) /* bytes */
+#define OFFSET_MAX ((INT64_C(1) << 62) - 1)
 #define LOCATORS "client-local, balanced, random, least-leaders"
 #define MASTER_LOCATORS "client-local, random, min-masters"
 #define MATCHES "all, any, all-with-x, any-with-x"
@@ -129,6 +133,8 @@ static const char *find_fault(const struct value_rule *rule,
         return text && lq_max_age_seconds(text) > 0
                    ? NULL
                    : "a string such as '7D', in Y, M, D, h, m or s";
+    case A_NAME:
+        return text && *text ? NULL : "a string that is not empty";
     case A_STRING:
         if (text && (!rule->words || lq_is_listed(rule->words, text))) {
             return NULL;
@@ -507,18 +513,32 @@ static bool needs_pcre1(const char *pattern, struct lq_arena *arena)
     return lq_pattern_for_pcre2(pattern, arena) != pattern;
 }
 
+/* The bytes of the longest pattern that a broker takes. */
+static size_t pattern_limit(struct lq_version broker)
+{
+    if (lq_broker_does(broker, LQ_DOES_LIMITS_PATTERN_TO_1024)) {
+        return LQ_PATTERN_MAX_LENGTH;
+    }
+    return lq_broker_does(broker, LQ_DOES_LIMITS_PATTERN_LENGTH)
+               ? RAISED_PATTERN_MAX_LENGTH
+               : SIZE_MAX;
+}
+
 static void check_scope(struct validation *check,
                         const struct lq_policy *policy)
 {
+    const size_t limit = pattern_limit(check->broker);
+
     if (!lq_is_listed("all, exchanges, queues", policy->apply_to) &&
         !lq_broker_may(check->broker, LQ_DOES_POLICIES_BY_QUEUE_TYPE)) {
         refuse(check, "apply-to",
                on_version(check, "must be all, exchanges or queues"));
     }
-    if (strlen(policy->pattern) > LQ_PATTERN_MAX_LENGTH &&
-        lq_broker_does(check->broker, LQ_DOES_LIMITS_PATTERN_LENGTH)) {
-        refuse(check, "pattern",
-               on_version(check, "must be at most 1024 bytes"));
+    if (strlen(policy->pattern) > limit) {
+        refuse(
+            check, "pattern",
+            on_version(check, lq_format(check->arena,
+                                        "must be at most %zu bytes", limit)));
     } else if (needs_pcre1(policy->pattern, check->arena)) {
         add(check, LQ_MAY_ACCEPT, "pattern",
             lq_format(check->arena,

@@ -47,8 +47,8 @@ enum lq_target lq_target_of_type(const char *type)
 static enum lq_match is_supported_by_streams(const char *key)
 {
     if (lq_is_listed("initial-cluster-size, max-age, max-length-bytes, "
-                     "queue-leader-locator, stream-filter-size-bytes, "
-                     "stream-max-segment-size-bytes",
+                     "member-placement-tag, queue-leader-locator, "
+                     "stream-filter-size-bytes, stream-max-segment-size-bytes",
                      key)) {
         return LQ_MATCH_YES;
     }
