@@ -11,6 +11,7 @@ import subprocess
 import zlib
 
 import jsonschema
+from pika.data import encode_table
 
 from harness import broker, relay
 from harness.fixture import entry, run_cases
@@ -892,6 +893,23 @@ def splits_a_long_list(test):
     assert len(parts(test)) == 2 and len(keys_of(test, "jobs")) == 349
 
 
+def splits_a_list_that_packs_badly(test):
+    keys = [base64.b64encode(hashlib.shake_256(b"%d" % n).digest(189)).decode() for n in range(901)]
+
+    def document(count):
+        return {**JOBS, "bindings": [binding("shop", "jobs", key) for key in keys[:count]]}
+
+    deploy(test, document(900))
+    first = parts(test)
+    assert len(first) > 17 and len(listed(test)) == 902
+    for _, arguments in first:
+        assert encode_table([], arguments) - 4 < 16384  # without the table's own length
+    deploy(test, document(900))
+    assert parts(test) == first
+    deploy(test, document(901))
+    assert len([part for part in parts(test) if part not in first]) == 1
+
+
 CASES = [
     (keeps_format_1,),
     *((writes_a_list_only_when_it_has_to, command) for command in ("sync", "apply", "migrate")),
@@ -947,6 +965,7 @@ CASES = [
     (saved_steps_hold_the_owner,),
     (needs_only_the_printed_permissions,),
     (splits_a_long_list,),
+    (splits_a_list_that_packs_badly,),
 ]
 # A whole file reads the lists of all virtual hosts, and other cases damage theirs.
 ALONE = [(follows_a_whole_file, command) for command in ("apply", "sync --yes")]

@@ -19,7 +19,6 @@
 /* Each addition is a part. A list with so many more parts than its size needs
  * is written anew. */
 #define SPARE_PARTS 16
-#define LINES_PER_PART 500
 
 /* The list of one vhost during a run. */
 struct lq_list_state {
@@ -98,6 +97,19 @@ static void decide(struct lq_list_target *target, const struct lq_live *live)
     }
 }
 
+/* Whether a list would have far fewer parts if it were written anew. */
+static bool has_spare_parts(const struct lq_list_target *target,
+                            const struct lq_owner_list *list)
+{
+    const struct lq_list_change anew = {
+        .owner = list->owner, .vhost = "", .lines = target->lines.items};
+
+    return list->parts.count > SPARE_PARTS &&
+           list->parts.count >=
+               SPARE_PARTS +
+                   lq_list_parts(&anew, target->job->states.arena).count;
+}
+
 /* Whether adding a part to a list is not enough. */
 static bool needs_replacing(const struct lq_list_target *target,
                             const struct lq_owner_list *list, bool may_unbind)
@@ -112,9 +124,7 @@ static bool needs_replacing(const struct lq_list_target *target,
            has_line_of_kind(&former, LQ_SCOPE_URL " ") ||
            (may_unbind &&
             (list->parts.count > list->counted.items.count ||
-             (target->added.count > 0 &&
-              list->parts.count >
-                  SPARE_PARTS + target->lines.items.count / LINES_PER_PART)));
+             (target->added.count > 0 && has_spare_parts(target, list))));
 }
 
 static bool is_write(const struct lq_list_change *change)

@@ -21,8 +21,13 @@
 #define VHOST_KEY "x-lilyq-vhost"
 #define FORMAT 1U
 
-/* A bind must fit into one frame, which has 128 KiB by default. */
-#define PART_BYTES 60000U
+/* The arguments of a new part stay below this size, since RabbitMQ after 4.4
+ * refuses a binding with more. Parts of earlier releases may be larger. */
+#define PART_BYTES 16384U
+/* Of a string in a table: the length of its key, its type, and its length. */
+#define FIELD_BYTES 6U
+/* The text of one part, before it is packed. */
+#define MOST_TEXT_BYTES 60000U
 /* Longer lines are packed, since every reading of the vhost carries them. */
 #define MOST_PLAIN_BYTES 8000U
 /* A packed part that unpacks to more is damaged. */
@@ -263,26 +268,31 @@ static const char *keys_of(const struct lq_owner_list *list, bool all,
     return sorted_text(&keys, arena);
 }
 
-/* Only the last part has the scope, and names the replaced parts. */
+/*
+ * The texts that parts hold, in the order in which they are written. So no part
+ * is replaced before all new lines are there.
+ */
+enum { LINES, SCOPE, REPLACED, TEXT_COUNT };
+
+struct part_texts {
+    const char *of[TEXT_COUNT];
+};
+
 static struct lq_binding part_of(const struct lq_list_change *change,
-                                 const char *text, bool is_last,
+                                 const struct part_texts *texts,
                                  struct lq_arena *arena)
 {
     const char *const exchange = lq_list_exchange(change->owner, arena).name;
+    const char *const text = texts->of[LINES];
     const struct lq_bytes bytes = lq_bytes_of(text);
     const bool packs = bytes.length > MOST_PLAIN_BYTES;
     const char *const stored =
         packs ? lq_base64(lq_deflate(bytes, arena), arena) : text;
-    /* a replaced part must not count again if a run ends between two unbinds */
-    const char *const replaced =
-        is_last && change->replaces
-            ? keys_of(change->present, !change->may_unbind, arena)
-            : "";
     const char *const values[][2] = {
         {FORMAT_KEY, lq_format(arena, "%u", FORMAT)},
         {packs ? PACKED_KEY : LINES_KEY, stored},
-        {REPLACES_KEY, replaced},
-        {SCOPE_KEY, is_last ? sorted_text(&change->scope, arena) : ""},
+        {REPLACES_KEY, texts->of[REPLACED]},
+        {SCOPE_KEY, texts->of[SCOPE]},
         {DIGEST_KEY, lq_list_digest(stored, arena)},
         {VHOST_KEY, lq_line_join(&change->vhost, 1, arena)}};
     struct lq_array arguments = {.item_size = sizeof(struct lq_argument)};
@@ -309,24 +319,89 @@ static struct lq_binding part_of(const struct lq_list_change *change,
         .argument_count = arguments.count};
 }
 
+/* The bytes of a part's arguments as an AMQP table, which a broker limits. */
+static size_t table_bytes(const struct lq_binding *part)
+{
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < part->argument_count; ++i) {
+        bytes += FIELD_BYTES + strlen(part->arguments[i].key) +
+                 strlen(part->arguments[i].text);
+    }
+    return bytes;
+}
+
+/*
+ * Moves the next lines of `rest` to `out`: at most `room` bytes, but at least
+ * one line. It begins a further text only if all of that fits. Returns whether
+ * less room would give fewer lines.
+ */
+static bool take_lines(struct part_texts *rest, size_t room,
+                       struct part_texts *out, struct lq_arena *arena)
+{
+    size_t lines = 0;
+    size_t used = 0;
+
+    *out = (struct part_texts){{"", "", ""}};
+    for (size_t i = 0; i < TEXT_COUNT; ++i) {
+        const char *const text = rest->of[i];
+        size_t length = 0;
+
+        if (lines > 0 && used + strlen(text) > room) {
+            break;
+        }
+        while (text[length]) {
+            const size_t line = strcspn(text + length, "\n") + 1;
+
+            if (lines > 0 && used + line > room) {
+                break;
+            }
+            length += line;
+            used += line;
+            ++lines;
+        }
+        out->of[i] = lq_strndup(arena, text, length);
+        rest->of[i] += length;
+        if (text[length]) {
+            break;
+        }
+    }
+    return lines > 1;
+}
+
+static bool has_lines(const struct part_texts *texts)
+{
+    return *texts->of[LINES] || *texts->of[SCOPE] || *texts->of[REPLACED];
+}
+
 struct lq_array lq_list_parts(const struct lq_list_change *change,
                               struct lq_arena *arena)
 {
     struct lq_array parts = {.item_size = sizeof(struct lq_binding)};
-    const char *rest = sorted_text(&change->lines, arena);
-    bool has_more = *rest || change->scope.count > 0 || !change->may_unbind;
+    struct part_texts rest = {{sorted_text(&change->lines, arena),
+                               sorted_text(&change->scope, arena), ""}};
+    bool has_more = has_lines(&rest) || !change->may_unbind;
+    size_t room = MOST_TEXT_BYTES;
 
+    /* a replaced part must not count again if a run ends between two unbinds */
+    if (change->replaces) {
+        rest.of[REPLACED] =
+            keys_of(change->present, !change->may_unbind, arena);
+    }
     while (has_more) {
-        size_t length = strnlen(rest, PART_BYTES);
+        struct part_texts after = rest;
+        struct part_texts texts;
+        const bool can_shrink = take_lines(&after, room, &texts, arena);
+        const struct lq_binding part = part_of(change, &texts, arena);
 
-        while (rest[length] && rest[length - 1] != '\n') {
-            ++length;
+        /* only packing shows how many lines fit */
+        if (can_shrink && table_bytes(&part) >= PART_BYTES) {
+            room -= room / 4;
+            continue;
         }
-        has_more = rest[length] != '\0';
-        const struct lq_binding part =
-            part_of(change, lq_strndup(arena, rest, length), !has_more, arena);
         lq_array_add(&parts, &part, arena);
-        rest += length;
+        rest = after;
+        has_more = has_lines(&rest);
     }
     return parts;
 }

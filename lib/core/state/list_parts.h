@@ -14,7 +14,8 @@
  *
  * The arguments of a part
  *
- * All are strings, and an empty argument is left out.
+ * All are strings, and an empty argument is left out. Together they take less
+ * than 16384 bytes in a new part, unless a single line needs more.
  *
  *   x-lilyq-format    The version of the format, which is 1.
  *   x-lilyq-lines     The lines, as plain text. Each ends with a newline.
