@@ -248,6 +248,61 @@ write .
 LILYQ_PASSWORD=hunter2 run "$lilyq" apply --whole-file --username app "${managed[@]}" d.json
 like "$status $err" "^1 .*needs the tag 'administrator'" 'apply needs an administrator'
 
+# RabbitMQ 4.4 closes the connections of a user whose permissions change.
+own="{vhosts: [{name: \"half\"}], permissions: [.permissions[1] | .vhost = \"half\"],
+    queues: [{vhost: \"half\", name: \"q\"}, {vhost: \"half\", name: \"former\"}]}"
+write "$own"
+whole sync --yes --wait "$patience"
+exits 0 "sync widens its own user's permission, and declares a queue"
+write "$own"' | .queues[1].name = "next" | .queues[0].arguments["x-max-length"] = 5 |
+    .topic_permissions = [.permissions[0] | del(.configure) | .exchange = "amq.topic"]'
+jq '.queues[1].name = "former"' d.json >former.json
+whole sync --yes --wait "$patience" --against former.json --publishers-stopped
+is "$status $(api GET queues/half | jq -c 'map(.name | select(startswith("lilyq.") | not))')" \
+    '0 ["next","q"]' 'it replaces and deletes queues around a topic permission of its own user'
+
+# Since RabbitMQ 4.4, only the definitions have hashes.
+run_peer ../definitions/hidden_hashes.py "$BROKER_API_PORT"
+managed=(--management-url "http://127.0.0.1:$peer_port")
+echo whole >definitions
+api PUT users/bare '{"password_hash": "", "tags": ""}'
+jq '{users: (.users + [{name: "bare", tags: []}])}' base.json >d.json
+cp d.json base.json
+
+write '.users[].tags = ["administrator", "new"]'
+whole sync --yes
+exits 0 'without hashes in the list of users, sync sets tags'
+for login in app:hunter2 old:hunter2 "$BROKER_USER:$BROKER_PASSWORD"; do
+    ok "and ${login%%:*} keeps the password" logs_in "$login"
+done
+cp d.json base.json
+api PUT users/app '{"password": "hunter5", "tags": "administrator,new"}'
+whole diff
+like "$status $out" "^3 .*'app': has another password" 'a rotated password is drift'
+whole sync --yes --update-passwords
+exits 0 'which sync mends'
+ok 'with the password of the file' logs_in app:hunter2
+
+: >requests
+write 'del(.users[] | .password, .password_hash) | .users[3].tags = []'
+whole sync --yes
+is "$status $(api GET users/bare | jq -c .tags)" '0 []' 'a user without a password gets new tags'
+is "$(grep -cx 'GET /api/definitions' requests)" 0 'the definitions are read only for a hash'
+
+for fault in denied failing cut no-users no-hashes empty-hashes; do
+    echo "$fault" >definitions
+    refused 4 "'app': new tags would erase the password" '.users[0].tags = "management"' --update
+    write '.users[3].tags = []'
+    whole diff -o json
+    is "$(jq -c '[.records[] | select(.kind != "note") | .code]' <<<"$out")" \
+        '["user-password-not-seen","user-password-not-seen"]' "$fault definitions verify no password"
+done
+write ".users[0].tags = \"management\" | .users[2].password = \"$BROKER_PASSWORD\""
+whole sync --yes --update-passwords
+is "$status $(api GET users/app | jq -c .tags)" '0 ["management"]' 'the advised option sets the tags'
+ok 'and the password' logs_in app:hunter2
+refused 4 'lock out its own user' '.users[2].password = "hunter4"' --update --update-passwords
+
 no_password_shown
 unlike "$(<"$seen")" "hunter|$hash" 'no output shows a secret of the file or of the broker'
 done_testing

@@ -211,6 +211,11 @@ static const char *find_obstacle(struct lq_records_job *job,
 static const char lockout[] = "the run would lock out its own user; change the "
                               "file, or run as another administrator";
 
+static const char hidden_hash[] =
+    "new tags would erase the password, since the broker does not show its "
+    "hash: give the user a 'password' in the file and add "
+    "'--update-passwords', or set the tags with 'rabbitmqctl set_user_tags'";
+
 static bool denies_all(const json_t *permission, const char *member)
 {
     const char *const pattern = lq_json_get_text(permission, member, "");
@@ -223,7 +228,11 @@ static bool locks_out(const struct lq_records_job *job,
                       const struct lq_record *record, bool new_password)
 {
     if (record->kind == LQ_RECORD_USER) {
-        return new_password ||
+        const char *const own = lq_own_password(job, lq_record_user(record));
+
+        /* its hash may be unknown, and the password the same */
+        return (new_password &&
+                !lq_json_text_is(record->fields, "password", own)) ||
                (lq_str_equal(lq_record_user(record), job->user) &&
                 !lq_has_word(json_object_get(record->fields, "tags"),
                              "administrator"));
@@ -306,7 +315,7 @@ static void warn(const struct lq_records_job *job,
                !*lq_record_text(record, "password_hash")) {
         text = "has no password, so none will log it in";
     } else if (lq_is_impossible_hash(match->fields, job->diags->arena)) {
-        text = "no password matches its hash, which is not 4 bytes of salt and "
+        text = "no password matches its hash, which is not a salt and "
                "a digest of its 'hashing_algorithm'; make one with "
                "'rabbitmqctl hash_password'";
     } else if (!actual && lq_record_runs_once(record)) {
@@ -349,7 +358,8 @@ static enum lq_status decide(struct lq_records_job *job,
     const struct lq_record_match match = lq_record_match(job, &record, actual);
     const bool new_password =
         job->update_passwords &&
-        (match.secret_differs || match.unset || match.templated);
+        (match.secret_differs || match.unset || match.templated ||
+         (actual && record.kind == LQ_RECORD_USER && match.secret_unknown));
     const char *const change =
         actual ? differences(job, &record, match.fields, actual) : NULL;
     const char *const protection = lq_record_protection(job, actual);
@@ -391,6 +401,8 @@ static enum lq_status decide(struct lq_records_job *job,
     } else if (lq_own_password(job, lq_record_user(&record)) &&
                locks_out(job, &record, new_password)) {
         lq_records_refuse(job, step, lockout);
+    } else if (match.erased && record.kind == LQ_RECORD_USER) {
+        lq_records_refuse(job, step, hidden_hash);
     } else if (match.erased) {
         lq_records_refuse(
             job, step,

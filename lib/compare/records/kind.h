@@ -78,7 +78,7 @@ struct lq_record_match {
     json_t *fields;        /* as they would be written, variables replaced */
     const char *unset;     /* a variable that they lack, or NULL */
     const char *templated; /* a member that is a template, or NULL */
-    const char *erased;    /* a URI member that would lose a secret, or NULL */
+    const char *erased;    /* a member that would lose a secret, or NULL */
     bool lacks_login;      /* a URI with a host has no login */
     bool secret_differs;   /* `fields` has the new one with update_passwords */
     bool secret_unknown;   /* it cannot be compared */

@@ -167,6 +167,11 @@ static void add_user(struct record_reader *reader, json_t *value)
                 json_string(json_is_true(administrator) ? "administrator" : ""),
                 reader->arena);
     }
+    /* RabbitMQ 4.4 lists this in place of the hash, which is then unknown */
+    if (!is_wanted(reader) &&
+        json_is_false(json_object_get(value, "has_password"))) {
+        fill_in(value, "password_hash", json_string(""), reader->arena);
+    }
     add(reader, LQ_RECORD_USER, value);
     add_limits(reader, LQ_RECORD_USER_LIMIT, json_object_get(value, "name"),
                lq_json_optional(value, "limits"));

@@ -17,6 +17,8 @@
 #define REFERENCE "${env:"
 #define REFERENCE_PATTERN "(\\$\\{env:[^}:/@= ]+\\})"
 #define SALT_BYTES 4
+#define PBKDF2_SALT_BYTES 16
+#define PBKDF2_ITERATIONS 600000
 
 struct secret_merge {
     const struct lq_records_job *job;
@@ -420,23 +422,54 @@ static struct user_secret secret_of(const json_t *fields)
         lq_json_get_text(fields, "hashing_algorithm", NULL)};
 }
 
-/* As lq_hash(), with the user's algorithm. */
-static size_t digest_of(const struct user_secret *secret, struct lq_bytes bytes,
-                        uint8_t out[LQ_HASH_MAX])
-{
-    const char *const name =
-        secret->algorithm ? strrchr(secret->algorithm, '_') : "_sha256";
+/* A hash is base64 of a salt and of the digest of salt and password. */
+static const struct hashing {
+    const char *algorithm;
+    const char *digest; /* as lq_hash() names it; NULL: PBKDF2 */
+    size_t salt_bytes;
+    size_t digest_bytes;
+} hashings[] = {
+    {"rabbit_password_hashing_sha256", "sha256", SALT_BYTES, 32}, /* default */
+    {"rabbit_password_hashing_sha512", "sha512", SALT_BYTES, 64},
+    {"rabbit_password_hashing_md5", "md5", SALT_BYTES, 16},
+    {"rabbit_password_hashing_pbkdf2_sha256", NULL, PBKDF2_SALT_BYTES, 32}};
 
-    return lq_hash(name ? name + 1 : "", bytes, out);
+/* NULL for the algorithm of a plugin. */
+static const struct hashing *hashing_of(const struct user_secret *secret)
+{
+    for (size_t i = 0; i < LQ_COUNT_OF(hashings); ++i) {
+        if (!secret->algorithm ||
+            lq_str_equal(secret->algorithm, hashings[i].algorithm)) {
+            return &hashings[i];
+        }
+    }
+    return NULL;
 }
 
-/* A hash is base64 of a salt and of the digest of salt and password. */
+/* Returns the length of the digest; 0 after a failure. */
+static size_t digest_of(const struct hashing *hashing, struct lq_bytes salt,
+                        const char *password, uint8_t out[LQ_HASH_MAX],
+                        struct lq_arena *arena)
+{
+    const size_t size = salt.length + strlen(password);
+
+    if (!hashing->digest) {
+        return lq_pbkdf2_sha256(password, salt, PBKDF2_ITERATIONS, out);
+    }
+    uint8_t *const salted = lq_alloc(arena, size + 1);
+    if (!salted) {
+        return 0;
+    }
+    memcpy(salted, salt.at, salt.length);
+    memcpy(salted + salt.length, password, size - salt.length + 1);
+    return lq_hash(hashing->digest, (struct lq_bytes){salted, size}, out);
+}
+
 static enum lq_match verify(const char *password,
                             const struct user_secret *secret,
                             struct lq_arena *arena)
 {
-    const size_t size = SALT_BYTES + strlen(password);
-    uint8_t *const salted = lq_alloc(arena, size + 1);
+    const struct hashing *const hashing = hashing_of(secret);
     uint8_t digest[LQ_HASH_MAX];
     struct lq_bytes hash;
     struct lq_bytes made = {digest, 0};
@@ -445,18 +478,26 @@ static enum lq_match verify(const char *password,
         return lq_str_equal(password, secret->password) ? LQ_MATCH_YES
                                                         : LQ_MATCH_NO;
     }
-    if (!salted || !lq_base64_read(secret->hash, arena, &hash) ||
-        hash.length < SALT_BYTES) {
+    if (!lq_base64_read(secret->hash, arena, &hash)) {
+        return LQ_MATCH_UNKNOWN;
+    }
+    if (hash.length < SALT_BYTES) {
         return *password ? LQ_MATCH_NO : LQ_MATCH_YES;
     }
-    memcpy(salted, hash.at, SALT_BYTES);
-    memcpy(salted + SALT_BYTES, password, size - SALT_BYTES + 1);
-    made.length = digest_of(secret, (struct lq_bytes){salted, size}, digest);
+    if (!hashing) {
+        return LQ_MATCH_UNKNOWN;
+    }
+    if (hash.length != hashing->salt_bytes + hashing->digest_bytes) {
+        return LQ_MATCH_NO;
+    }
+    made.length =
+        digest_of(hashing, (struct lq_bytes){hash.at, hashing->salt_bytes},
+                  password, digest, arena);
     if (made.length == 0) {
         return LQ_MATCH_UNKNOWN;
     }
-    return lq_bytes_equal(made, (struct lq_bytes){hash.at + SALT_BYTES,
-                                                  hash.length - SALT_BYTES})
+    return lq_bytes_equal(made, (struct lq_bytes){hash.at + hashing->salt_bytes,
+                                                  hashing->digest_bytes})
                ? LQ_MATCH_YES
                : LQ_MATCH_NO;
 }
@@ -464,14 +505,12 @@ static enum lq_match verify(const char *password,
 bool lq_is_impossible_hash(const json_t *user, struct lq_arena *arena)
 {
     const struct user_secret secret = secret_of(user);
-    uint8_t digest[LQ_HASH_MAX] = {0};
-    const size_t length =
-        digest_of(&secret, (struct lq_bytes){digest, 0}, digest);
+    const struct hashing *const hashing = hashing_of(&secret);
     struct lq_bytes hash;
 
-    return length > 0 && secret.hash && *secret.hash &&
+    return hashing && secret.hash && *secret.hash &&
            lq_base64_read(secret.hash, arena, &hash) &&
-           hash.length != SALT_BYTES + length;
+           hash.length != hashing->salt_bytes + hashing->digest_bytes;
 }
 
 const char *lq_own_password(const struct lq_records_job *job, const char *user)
@@ -504,17 +543,18 @@ static enum lq_match same_secret(const struct secret_merge *merge,
         return a->password ? verify(a->password, b, merge->arena)
                            : verify(b->password, a, merge->arena);
     }
+    if (lq_str_equal(a->hash, b->hash) &&
+        (!a->algorithm || !b->algorithm ||
+         lq_str_equal(a->algorithm, b->algorithm))) {
+        return LQ_MATCH_YES;
+    }
     for (size_t i = 0; i < LQ_COUNT_OF(known); ++i) {
         if (known[i] && verify(known[i], a, merge->arena) == LQ_MATCH_YES &&
             verify(known[i], b, merge->arena) == LQ_MATCH_YES) {
             return LQ_MATCH_YES;
         }
     }
-    return lq_str_equal(a->hash, b->hash) &&
-                   (!a->algorithm || !b->algorithm ||
-                    lq_str_equal(a->algorithm, b->algorithm))
-               ? LQ_MATCH_YES
-               : LQ_MATCH_NO;
+    return LQ_MATCH_NO;
 }
 
 /* Replaces a reference in place; false if its variable is not set. */
@@ -569,12 +609,12 @@ static void merge_user(struct secret_merge *merge, const struct lq_record *user,
     match->secret_differs = same == LQ_MATCH_NO;
     match->secret_unknown = same == LQ_MATCH_UNKNOWN;
     if (!actual || (same != LQ_MATCH_YES && merge->job->update_passwords)) {
-        match->secret_differs = actual != NULL;
         /* password rules refuse a user without either, but not an empty hash */
         wanted.hash = given ? wanted.hash : "";
         set_secret(merge, &wanted);
     } else {
         match->unset = match->templated = NULL;
+        match->erased = former ? NULL : "password";
         set_secret(merge, &there);
     }
 }

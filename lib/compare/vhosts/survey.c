@@ -4,6 +4,7 @@
 #include "broker/read/defaults.h"
 #include "broker/read/read.h"
 #include "broker/read/status.h"
+#include "compare/records/hashes.h"
 #include "core/base/text.h"
 #include "core/state/object.h"
 
@@ -14,6 +15,9 @@ static enum lq_status fetch_records(void *data)
     enum lq_status status =
         lq_records_fetch(client->management, client->diags, &survey->live);
 
+    if (status == LQ_OK) {
+        status = lq_records_fetch_hashes(&survey->records);
+    }
     client->route.lacks_vhost =
         survey->creates_vhosts && !lq_survey_has_vhost(survey);
     if (status != LQ_OK || !survey->lists.owner) {

@@ -6,6 +6,7 @@
 
 #include "core/base/sha256.h"
 
+#include <openssl/evp.h>
 #include <openssl/md5.h>
 #include <openssl/sha.h>
 
@@ -48,4 +49,14 @@ size_t lq_hash(const char *name, struct lq_bytes bytes,
         return MD5_Final(out, &md5) ? MD5_DIGEST_LENGTH : 0;
     }
     return 0;
+}
+
+size_t lq_pbkdf2_sha256(const char *password, struct lq_bytes salt,
+                        int iterations, uint8_t out[LQ_HASH_MAX])
+{
+    return PKCS5_PBKDF2_HMAC(password, -1, salt.at, (int)salt.length,
+                             iterations, EVP_sha256(), SHA256_DIGEST_LENGTH,
+                             out)
+               ? SHA256_DIGEST_LENGTH
+               : 0;
 }

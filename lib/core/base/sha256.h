@@ -19,4 +19,8 @@ void lq_sha256(const struct lq_bytes *pieces, size_t count,
 size_t lq_hash(const char *name, struct lq_bytes bytes,
                uint8_t out[LQ_HASH_MAX]);
 
+/* PBKDF2 with HMAC-SHA-256. Returns the key's length; 0 after a failure. */
+size_t lq_pbkdf2_sha256(const char *password, struct lq_bytes salt,
+                        int iterations, uint8_t out[LQ_HASH_MAX]);
+
 #endif

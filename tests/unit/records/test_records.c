@@ -18,6 +18,9 @@
 #define SHA512                                                                 \
     "'password_hash':'c2FsdOx5yEaGdzidh9AJsbRTkziWKhrZwCm6JR7gW4MGa05/"        \
     "NOtMWWZwfbZdCS1w7tNuwCxCc6kaj0Mdd5IkAESAxQs='"
+#define PBKDF2                                                                 \
+    "'password_hash':'c2l4dGVlbi1ieXRlLXNsdKVeMccX3hLzQtV9ppWA"                \
+    "ovqP5k4n/nyTCOOmoYpl/1xR'"
 #define BY(name) ",'hashing_algorithm':'rabbit_password_hashing_" name "'"
 #define USER(members) "'users':[{'name':'u','tags':''," members "}]"
 #define VHOST(members) "'vhosts':[{'name':'v'," members "}]"
@@ -289,6 +292,13 @@ static void verifies_passwords(void **state)
         {USER("'password':'hunter2'"), USER(SHA256 BY("bcrypt")), unknown},
         {USER("'password':'${env:NONE}'"), USER(SHA256), unknown},
         {USER("'password':'hunter2'"), USER("'limits':{}"), unknown},
+        {USER("'password':'hunter2'"), USER(PBKDF2 BY("pbkdf2_sha256")), ""},
+        {USER("'password':'hunter3'"), USER(PBKDF2 BY("pbkdf2_sha256")), other},
+        {USER("'password':'hunter2'"), USER(SHA256 BY("own_sha256")), unknown},
+        {USER("'password':'hunter2'"), USER("'has_password':true"), unknown},
+        {USER("'password_hash':''"), USER("'has_password':true"), unknown},
+        {USER("'password':'hunter2'"), USER("'has_password':false"), other},
+        {USER("'password_hash':''"), USER("'has_password':false"), ""},
         {USER("'limits':{}"), USER(SHA256), ""},
         {USER(SHA256), USER(SHA256 BY("sha256")), ""},
         {USER(SHA256), USER(RESALTED), other},
@@ -395,6 +405,34 @@ static void keeps_the_secrets_of_the_broker_unless_asked(void **state)
     job.update_passwords = true;
     assert_non_null(strstr(
         body_of(&job), "[\"amqp://b:old@i\",\"amqp://a:1@h\",\"amqp://j\"]"));
+}
+
+static void knows_when_a_write_would_erase_a_password(void **state)
+{
+    static const struct {
+        const char *wanted;
+        const char *live;
+        bool update_passwords;
+        bool erased;
+    } cases[] = {
+        {USER("'password':'a'"), USER("'has_password':true"), false, true},
+        {USER("'password':'a'"), USER("'has_password':true"), true, false},
+        {USER("'limits':{}"), USER("'has_password':true"), true, true},
+        {USER("'limits':{}"), USER("'password_hash':null"), false, true},
+        {USER("'limits':{}"), USER("'has_password':false"), false, false},
+        {USER("'limits':{}"), USER(SHA256), false, false}};
+    struct fixture *const fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); ++i) {
+        struct lq_records_job job =
+            job_of(cases[i].wanted, cases[i].live, &fixture->diags);
+
+        job.update_passwords = cases[i].update_passwords;
+        const struct lq_record_match match = lq_record_match(
+            &job, lq_record_at(job.wanted, 0), lq_record_at(job.live, 0));
+        assert_int_equal(match.erased != NULL, cases[i].erased);
+        assert_false(match.secret_differs);
+    }
 }
 
 static void keeps_the_login_of_a_uri_that_changes(void **state)
@@ -576,6 +614,8 @@ static void knows_the_length_of_a_hash(void **state)
                  {USER(SHA512 BY("sha512")), false},
                  {USER(MD5 BY("md5")), false},
                  {USER(MD5 BY("bcrypt")), false},
+                 {USER(PBKDF2 BY("pbkdf2_sha256")), false},
+                 {USER(SHA256 BY("pbkdf2_sha256")), true},
                  {USER("'password_hash':''"), false},
                  {USER("'password':'hunter22'"), false},
                  {USER("'password_hash':'hunter22'"), true},
@@ -653,6 +693,7 @@ int main(void)
         TEST(compares_credentials_apart_from_uris),
         TEST(needs_no_secret_against_an_earlier_version),
         TEST(keeps_the_secrets_of_the_broker_unless_asked),
+        TEST(knows_when_a_write_would_erase_a_password),
         TEST(keeps_the_login_of_a_uri_that_changes),
         TEST(tells_templates_from_passwords),
         TEST(finds_a_template_only_where_it_would_be_written),
