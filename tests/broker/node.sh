@@ -100,12 +100,14 @@ node_free_ports() {
 
 # The profiles that tests/table names. Statistics are a minute old unless a profile says
 # otherwise, so that a test finds code that trusts them. The API lists a new consumer only
-# with the next statistics, so the tests of --live need fresh statistics.
+# with the next statistics, so the tests of --live need fresh statistics. The manual's recipes
+# must work with the broker's default interval, at which lilyq sees what clients have just done.
 node_profile() {
     local plugins=rabbitmq_shovel,rabbitmq_federation
     plugins+=,rabbitmq_consistent_hash_exchange,rabbitmq_recent_history_exchange
     case $1 in
     plain) ;;
+    default) node_settings='collect_statistics_interval = 5000' ;;
     plugins) node_plugins=$plugins ;;
     statistics) node_plugins=$plugins node_settings='collect_statistics_interval = 1000' ;;
     *)

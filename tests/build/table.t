@@ -34,7 +34,7 @@ faults() (
     done | uniq
 )
 
-known_needs='-|node:(plain|plugins|statistics)|together|own-node|cluster|sanitizers|live|compiler|long'
+known_needs='-|node:(plain|default|plugins|statistics)|together|own-node|cluster|sanitizers|live|compiler|long'
 own_node='^(unset BROKER_PORT|(BROKER_PORT|cluster_size|node_settings|node_plugins)=)'
 mapfile -t tiers < <(echo check && sed -n 's/^check-\([a-z]*\):.*/\1/p' "$root"/.mk/*.mk)
 
