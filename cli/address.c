@@ -36,7 +36,9 @@ bool address_find(struct lq_arena *arena, struct lilyq_connection connection,
     struct lilyq *const run = lilyq_new();
     enum lilyq_status status = LILYQ_NOMEM;
 
-    connection.url = address_without_parameters(arena, connection.url);
+    if (connection.url) {
+        connection.url = address_without_parameters(arena, connection.url);
+    }
     if (run) {
         status = lilyq_resolve(run, &connection, out);
     }
@@ -44,7 +46,9 @@ bool address_find(struct lq_arena *arena, struct lilyq_connection connection,
         *out = (struct lilyq_target){
             .addresses = lq_strdup(arena, out->addresses),
             .vhost = lq_strdup(arena, out->vhost),
-            .username = lq_strdup(arena, out->username ? out->username : "")};
+            .username = lq_strdup(arena, out->username ? out->username : ""),
+            .management =
+                out->management ? lq_strdup(arena, out->management) : NULL};
     }
     arena->failed |= status == LILYQ_NOMEM;
     lilyq_free(run);
@@ -58,6 +62,16 @@ const char *address_vhost(struct lq_arena *arena, const char *url)
     struct lilyq_target target;
 
     return address_find(arena, connection, &target) ? target.vhost : NULL;
+}
+
+const char *address_of_api(struct lq_arena *arena, const char *url)
+{
+    const struct lilyq_connection connection = {
+        .management_url = url, .username = "", .password = ""};
+    struct lilyq_target target;
+
+    return url && address_find(arena, connection, &target) ? target.management
+                                                           : NULL;
 }
 
 bool address_names_vhost(const char *url)
@@ -94,42 +108,81 @@ static const char *take_address(struct lq_arena *arena, const char **list)
     return address;
 }
 
+/* The same, as only the host. Every address of a target has a port. */
+static const char *take_host(struct lq_arena *arena, const char **list)
+{
+    const char *const address = take_address(arena, list);
+    const char *const slashes = strstr(address, "://");
+    const char *const host = slashes ? slashes + strlen("://") : address;
+
+    return lq_strndup(arena, host, strcspn(host, *host == '[' ? "]" : ":"));
+}
+
+/* The same, with one port for the two default ports of a node. */
+static const char *take_node(struct lq_arena *arena, const char **list)
+{
+    const char *const address = take_address(arena, list);
+    const char *const port = strrchr(address, ':');
+
+    if (port && lq_str_equal(port, ":5671")) {
+        return lq_format(arena, "%.*s:5672", (int)(port - address), address);
+    }
+    return address;
+}
+
+/* Takes the first address from a list, as the text that is compared. */
+typedef const char *take_function(struct lq_arena *arena, const char **list);
+
+static bool contains(struct lq_arena *arena, take_function *take,
+                     const char *list, const char *wanted)
+{
+    while (*list) {
+        if (strcasecmp(take(arena, &list), wanted) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool contains_all(struct lq_arena *arena, take_function *take,
+                         const char *list, const char *wanted)
+{
+    while (*wanted) {
+        if (!contains(arena, take, list, take(arena, &wanted))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool address_list_is_among(struct lq_arena *arena, const char *some,
                            const char *all)
 {
-    bool found = true;
-
-    while (found && *some) {
-        const char *const address = take_address(arena, &some);
-
-        found = false;
-        for (const char *rest = all; !found && *rest;) {
-            found = strcasecmp(address, take_address(arena, &rest)) == 0;
-        }
-    }
-    return found;
+    return contains_all(arena, take_address, all, some);
 }
 
-bool address_is_among(struct lq_arena *arena, const struct lilyq_target *some,
-                      const struct lilyq_target *all)
+bool address_hosts_are_among(struct lq_arena *arena, const char *some,
+                             const char *all)
 {
-    return lq_str_equal(some->vhost, all->vhost) &&
-           address_list_is_among(arena, some->addresses, all->addresses);
+    return contains_all(arena, take_host, all, some);
+}
+
+bool address_shares_node(struct lq_arena *arena, const char *some,
+                         const char *others)
+{
+    while (*some) {
+        if (contains(arena, take_node, others, take_node(arena, &some))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool address_shares_host(struct lq_arena *arena,
                          const struct lilyq_target *target)
 {
     const char *apis = target->management;
-    const char *const api = strstr(take_address(arena, &apis), "//");
-    bool found = false;
 
-    for (const char *rest = target->addresses; api && !found && *rest;) {
-        const char *const address = take_address(arena, &rest);
-        const char *const colon = strrchr(address, ':');
-
-        found = colon && strncasecmp(api + 2, address,
-                                     (size_t)(colon + 1 - address)) == 0;
-    }
-    return found;
+    return contains(arena, take_host, target->addresses,
+                    take_host(arena, &apis));
 }

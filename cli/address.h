@@ -18,6 +18,9 @@ bool address_find(struct lq_arena *arena, struct lilyq_connection connection,
 /* The vhost of a URL, in the same way; NULL if the URL is invalid. */
 const char *address_vhost(struct lq_arena *arena, const char *url);
 
+/* The addresses of a management URL; NULL if that is NULL or invalid. */
+const char *address_of_api(struct lq_arena *arena, const char *url);
+
 /* Whether any URL of a list has a path. `url` may be NULL. */
 bool address_names_vhost(const char *url);
 
@@ -25,9 +28,16 @@ bool address_names_vhost(const char *url);
 bool address_list_is_among(struct lq_arena *arena, const char *some,
                            const char *all);
 
-/* Whether `some` has the vhost of `all`, and only addresses of it. */
-bool address_is_among(struct lq_arena *arena, const struct lilyq_target *some,
-                      const struct lilyq_target *all);
+/* The same for their hosts, whatever the schemes and ports are. */
+bool address_hosts_are_among(struct lq_arena *arena, const char *some,
+                             const char *all);
+
+/*
+ * Whether two lists of AMQP addresses have a node in common, and so name one
+ * broker. The default ports with and without TLS count as one node.
+ */
+bool address_shares_node(struct lq_arena *arena, const char *some,
+                         const char *others);
 
 /* Whether the management API has the host name of one of the addresses. */
 bool address_shares_host(struct lq_arena *arena,

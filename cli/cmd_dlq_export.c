@@ -64,7 +64,6 @@ const struct command cmd_dlq_export = {
         "  lilyq dlq export orders.created --output-file orders.jsonl\n",
     .common = {"dlq", "output-file", "reason", "limit"},
     .operands = OPERAND_QUEUE,
-    .traits = {.only_reads = true},
     .options = {options, letters_options, connection_options},
     .run = run_command,
 };

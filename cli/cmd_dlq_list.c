@@ -251,7 +251,7 @@ const struct command cmd_dlq_list = {
     .common = {"output", "fail-above", "all-queues", "management-url"},
     .heading = "Commands",
     .operands = OPERAND_FILES,
-    .traits = {.use = USE_READ, .only_reads = true, .finds_queues = true},
+    .traits = {.use = USE_READ, .finds_queues = true},
     .options = {options, connection_options},
     .run = run_command,
 };

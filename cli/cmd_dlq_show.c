@@ -64,7 +64,6 @@ const struct command cmd_dlq_show = {
                 "  lilyq dlq show --dlq orders_error --group-by reason\n",
     .common = {"dlq", "group-by", "body", "reason", "limit"},
     .operands = OPERAND_QUEUE,
-    .traits = {.only_reads = true},
     .options = {options, letters_options, connection_options},
     .run = run_command,
 };

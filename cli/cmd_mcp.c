@@ -153,7 +153,6 @@ const struct command cmd_mcp = {
     .examples = "  lilyq mcp --allow-writes --env production\n",
     .common = {"allow-writes", "state-dir", "url", "management-url"},
     .operands = OPERAND_FILES,
-    .traits = {.only_reads = true},
     .options = {options, connection_options},
     .run = run_command,
 };

@@ -44,9 +44,9 @@ struct invocation {
     bool has_shown_steps;   /* steps_show() was called */
     const struct lilyq_earlier *saved_plan; /* of an OPERAND_PLAN, or NULL */
     const char *saved_owner; /* of the file of '--steps', or NULL */
-    size_t shown;           /* how many of its problems the user has seen */
-    bool rendered;          /* the library has written to standard output */
-    struct lq_array faults; /* of failure_note() */
+    size_t shown;            /* how many of its problems the user has seen */
+    bool rendered;           /* the library has written to standard output */
+    struct lq_array faults;  /* of failure_note() */
 };
 
 /* What a command's operands are. */
@@ -81,12 +81,7 @@ struct option_group {
  */
 struct command_traits {
     enum target_use use; /* of its broker */
-    /* It writes nothing, unless it has been given '--allow-writes'. */
-    bool only_reads;
-    /*
-     * It declares the plan, so it first shows lint's errors. Its dry run is the
-     * review of a write, and must find the broker that the write would find.
-     */
+    /* It declares the plan, so it first shows lint's errors. */
     bool deploys;
     bool only_adds; /* it deploys, but deletes and retires no queue */
     /* It finds objects that the files lack, so skipped files matter to it. */

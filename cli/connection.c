@@ -2,7 +2,7 @@
 
 #include "address.h"
 #include "consumer.h"
-#include "core/base/shell.h"
+#include "contradiction.h"
 #include "core/base/text.h"
 #include "definitions.h"
 #include "input.h"
@@ -12,15 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PASSWORD_VARIABLE "LILYQ_PASSWORD"
-#define MANAGEMENT_VARIABLE "LILYQ_MANAGEMENT_URL"
-#define URL_VARIABLE "LILYQ_URL"
-#define URL_OPTIONS "'--url' and '--management-url'"
 #define BROKER_SOURCES "[broker] 'url' or " URL_VARIABLE
 
-/* Variables that applications read, and that may not be meant for lilyq. */
-static const char *const application_variables[] = {"RABBITMQ_URL", "AMQP_URL",
-                                                    NULL};
+const char *const application_variables[] = {"RABBITMQ_URL", "AMQP_URL", NULL};
 
 static const struct option_row url_option = {
     .name = "url",
@@ -128,6 +122,7 @@ struct search {
     struct lilyq_connection *found;
     struct target_sources sources;
     struct target_choice choice;
+    struct file_broker files;
     const char *source;            /* of the URL, for messages */
     const char *management_source; /* the same of the management URL */
     const char *environment;       /* named by '--env' or LILYQ_ENV, or NULL */
@@ -137,11 +132,11 @@ struct search {
     struct lilyq_setting file_vhost;
     struct lilyq_setting file_username;
     struct lilyq_setting file_password;
-    const char *url; /* as written; NULL: the default one */
-    bool is_offline; /* the run does not connect, and needs only the vhost */
+    const char *url;   /* as written; NULL: the default one */
+    bool is_offline;   /* the run does not connect, and needs only the vhost */
+    bool is_unplanned; /* the vhost of a definitions file is not known yet */
     bool is_assumed; /* it has skipped a source of the vhost that is unusable */
     bool only_looks; /* the run needs no AMQP if there is a management API */
-    bool writes;     /* it changes the broker, or is the dry run of that */
 };
 
 /* Whether the broker or its management API is reached through TLS. */
@@ -389,163 +384,6 @@ static enum exit_code find_file_vhost(struct search *search, const char **out)
     return EXIT_DONE;
 }
 
-/* Finds where the named environment leads by itself. */
-static enum exit_code locate_environment(struct search *search,
-                                         struct lilyq_target *out)
-{
-    struct invocation *const invocation = search->invocation;
-    const bool quiet = invocation->reporter.quiet;
-    const char *url = NULL;
-    const char *vhost = NULL;
-    enum exit_code code = secret_resolve(invocation, &search->file_url, &url);
-
-    if (code == EXIT_DONE) {
-        code = input_conclude(invocation,
-                              locate(search, url, search->file_url.place, out));
-    }
-    if (code != EXIT_DONE || option_text(invocation, &option_vhost)) {
-        return code;
-    }
-    invocation->reporter.quiet = true;
-    code = find_file_vhost(search, &vhost);
-    invocation->reporter.quiet = quiet;
-    if (!vhost) {
-        vhost = info_text(invocation, LILYQ_INFO_DEFINITIONS_VHOST);
-    }
-    if (vhost) {
-        out->vhost = vhost;
-    }
-    return code;
-}
-
-/* Reports where a variable leads, and where the environment's `place` does. */
-static void report_contradiction(const struct search *search, const char *name,
-                                 const char *given, const char *place,
-                                 const char *wanted)
-{
-    const struct invocation *const invocation = search->invocation;
-
-    command_refuse(invocation,
-                   "%s contradicts environment '%s'; nothing was done", name,
-                   search->environment);
-    command_refuse(invocation, "%s: %s", name, given);
-    command_refuse(invocation, "%s: %s", place, wanted);
-}
-
-/* Follows the report of what is wrong with a setting of the environment. */
-static enum exit_code refuse_unchecked(const struct search *search,
-                                       const char *name)
-{
-    return command_refuse(
-        search->invocation,
-        "so %s cannot be checked against environment '%s': "
-        "correct that, or choose the broker with " URL_OPTIONS,
-        name, search->environment);
-}
-
-/* Refuses a LILYQ_URL that leads away from the environment. */
-static enum exit_code check_url_variable(struct search *search)
-{
-    struct invocation *const invocation = search->invocation;
-    struct lq_arena *const arena = invocation->arena;
-    const char *const url = connection_variable(URL_VARIABLE);
-    const bool has_own_url =
-        search->file_url.place && !refers_to(&search->file_url, URL_VARIABLE);
-    struct lilyq_target wanted;
-    struct lilyq_target given;
-    enum exit_code code =
-        input_conclude(invocation, locate(search, url, URL_VARIABLE, &given));
-
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    code = locate_environment(search, &wanted);
-    if (code != EXIT_DONE) {
-        return code == EXIT_INVALID ? refuse_unchecked(search, URL_VARIABLE)
-                                    : code;
-    }
-    if (!has_own_url) {
-        wanted.addresses = given.addresses;
-    }
-    if (!address_names_vhost(url)) {
-        given.vhost = wanted.vhost;
-    }
-    if (address_is_among(arena, &given, &wanted)) {
-        return arena->failed ? command_out_of_memory(invocation) : EXIT_DONE;
-    }
-    report_contradiction(
-        search, URL_VARIABLE,
-        lq_format(arena, "%s vhost '%s'", given.addresses, given.vhost),
-        has_own_url ? search->file_url.place : search->file_vhost.place,
-        lq_format(arena, "%s vhost '%s'", wanted.addresses, wanted.vhost));
-    if (has_own_url) {
-        return command_refuse(invocation,
-                              "unset " URL_VARIABLE " to use the environment, "
-                              "or choose another broker with " URL_OPTIONS);
-    }
-    /* without the variable, the run would go to the default broker */
-    return command_refuse(invocation,
-                          "to use the environment on that broker, add "
-                          "--vhost=%s, or name that vhost in " URL_VARIABLE,
-                          lq_shell_quoted(arena, wanted.vhost));
-}
-
-/* Finds the printable addresses of a management URL. */
-static enum exit_code locate_api(const struct search *search, const char *url,
-                                 const char *source, const char **out)
-{
-    struct lilyq *const run = search->invocation->run;
-    struct lilyq_connection connection = {.username = "", .password = ""};
-    struct lilyq_target target = {.management = NULL};
-    enum lilyq_status status = lilyq_read_management_url(
-        run, url, source, &connection.read_management_url);
-
-    if (status == LILYQ_OK) {
-        status = lilyq_resolve(run, &connection, &target);
-    }
-    *out = target.management ? target.management : "";
-    return input_conclude(search->invocation, status);
-}
-
-/* Refuses a LILYQ_MANAGEMENT_URL that leads away from the environment. */
-static enum exit_code check_management_variable(const struct search *search)
-{
-    struct invocation *const invocation = search->invocation;
-    const struct lilyq_setting *const setting = &search->file_management;
-    const char *given = NULL;
-    const char *wanted = NULL;
-    enum exit_code code = EXIT_DONE;
-
-    /* the broker URL agrees, and the check for one broker does the rest */
-    if (search->file_url.place && secret_is_missing(setting)) {
-        return EXIT_DONE;
-    }
-    code = locate_api(search, connection_variable(MANAGEMENT_VARIABLE),
-                      MANAGEMENT_VARIABLE, &given);
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    code = secret_resolve(invocation, setting, &wanted);
-    if (code == EXIT_DONE) {
-        code = locate_api(search, wanted, setting->place, &wanted);
-    }
-    if (code != EXIT_DONE) {
-        return code == EXIT_INVALID
-                   ? refuse_unchecked(search, MANAGEMENT_VARIABLE)
-                   : code;
-    }
-    if (address_list_is_among(invocation->arena, given, wanted)) {
-        return invocation->arena->failed ? command_out_of_memory(invocation)
-                                         : EXIT_DONE;
-    }
-    report_contradiction(search, MANAGEMENT_VARIABLE, given, setting->place,
-                         wanted);
-    /* without the variable, another user's broker URL would have no API */
-    return command_refuse(invocation,
-                          "set " MANAGEMENT_VARIABLE " to the environment's "
-                          "URL, or choose the API with '--management-url'");
-}
-
 /* Whether a file has something to read; `path` may be NULL. */
 static bool is_readable(const char *path)
 {
@@ -555,65 +393,198 @@ static bool is_readable(const char *path)
     return path && !secret_is_missing(&file);
 }
 
-/* Whether a URL of higher rank has the section's address, vhost and user. */
-static bool has_section_login(const struct search *search, const char *url)
+/* Finds the addresses and the user of the files' URL, if it can be read. */
+static void locate_file_url(const struct search *search,
+                            struct file_broker *out)
 {
     const struct invocation *const invocation = search->invocation;
-    const struct lilyq_connection other = {
-        .url = url,
-        .vhost = option_text(invocation, &option_vhost),
-        .username = option_text(invocation, &username_option)};
-    const struct lilyq_connection section = {
-        .url = peek(search, NULL, &search->file_url),
-        .vhost = peek(search, &option_vhost, &search->file_vhost),
-        .username = peek(search, &username_option, &search->file_username)};
-    struct lilyq_target given;
-    struct lilyq_target wanted;
+    const char *username = peek(search, NULL, &search->file_username);
+    struct lilyq_target target;
 
-    if (!section.url || !address_find(invocation->arena, other, &given) ||
-        !address_find(invocation->arena, section, &wanted)) {
-        return false;
+    if (search->file_url.place) {
+        out->url = peek(search, NULL, &search->file_url);
+        out->url_place = search->file_url.place;
+    } else {
+        (void)consumer_url(invocation, &out->url, &out->url_place);
+        (void)consumer_username(invocation, &username);
     }
-    if (!address_names_vhost(url)) {
-        given.vhost = wanted.vhost;
+    const struct lilyq_connection connection = {.url = out->url,
+                                                .username = username};
+
+    if (!out->url || !address_find(invocation->arena, connection, &target)) {
+        return;
     }
-    return address_is_among(invocation->arena, &given, &wanted) &&
-           lq_str_equal(given.username, wanted.username);
+    out->addresses = target.addresses;
+    /* every program on a developer's machine shares the default user */
+    if (username || strchr(out->url, '@') ||
+        !address_hosts_are_among(invocation->arena, target.addresses,
+                                 "localhost")) {
+        out->username = target.username;
+    }
 }
 
-static enum exit_code choose(struct search *search)
+/* The vhost of a run that has no variable; NULL: it is unknown. */
+static const char *locate_file_vhost(struct search *search,
+                                     const struct file_broker *files)
 {
-    const char *const url = own_url(search);
-    const struct lilyq_setting *const management = &search->file_management;
+    const char *vhost = option_named(search->invocation, option_vhost.name);
 
-    search->sources.same_login =
-        url && management->place && has_section_login(search, url);
-    /* two sections have the URLs, or one only passes the variable on */
-    search->sources.section_is_split =
-        is_shared(&search->file_url) != is_shared(management) ||
-        refers_to(management, MANAGEMENT_VARIABLE);
-    search->sources.api_must_agree =
-        search->writes && !search->file_url.place && management->place &&
-        !is_shared(management) && !refers_to(management, MANAGEMENT_VARIABLE);
-    search->choice = target_choose(&search->sources);
-    return EXIT_DONE;
+    if (vhost) {
+        return vhost;
+    }
+    /* reading an invalid URL would leave an error in the run */
+    if (files->url && !files->addresses) {
+        return NULL;
+    }
+    if (find_file_vhost(search, &vhost) != EXIT_DONE || search->is_assumed) {
+        return NULL;
+    }
+    if (vhost || search->is_unplanned) {
+        return vhost;
+    }
+    vhost = info_text(search->invocation, LILYQ_INFO_DEFINITIONS_VHOST);
+    return vhost ? vhost : "/";
+}
+
+/* Finds where the files lead by themselves. Reports nothing. */
+static struct file_broker locate_files(struct search search)
+{
+    struct invocation muted = *search.invocation;
+    struct file_broker files = {.vhost_place = search.file_vhost.place,
+                                .management_place =
+                                    search.file_management.place};
+
+    muted.reporter.muted = true;
+    search.invocation = &muted;
+    search.is_offline = true;
+    locate_file_url(&search, &files);
+    files.vhost = locate_file_vhost(&search, &files);
+    files.management = address_of_api(
+        muted.arena, peek(&search, NULL, &search.file_management));
+    return files;
+}
+
+/* Whether the files name another broker than '--url' or LILYQ_URL does. */
+static bool names_other_broker(const struct search *search)
+{
+    struct lq_arena *const arena = search->invocation->arena;
+    const struct file_broker *const files = &search->files;
+    const struct lilyq_connection connection = {
+        .url = own_url(search), .username = "", .password = ""};
+    struct lilyq_target given;
+
+    if (!connection.url || !address_find(arena, connection, &given)) {
+        return false;
+    }
+    if (files->addresses) {
+        return !address_shares_node(arena, given.addresses, files->addresses);
+    }
+    if (!search->file_url.place) {
+        return false;
+    }
+    /* the section's URL cannot be read, so its API shows the host */
+    given.management = files->management;
+    return !given.management || !address_shares_host(arena, &given);
+}
+
+/* Reports why the URL or the vhost of the environment is unknown, if one is. */
+static enum exit_code require_file_url(struct search *search)
+{
+    const char *url = NULL;
+    const char *vhost = NULL;
+    struct lilyq_target target;
+    enum exit_code code = EXIT_DONE;
+
+    if (!search->files.addresses) {
+        code = secret_resolve(search->invocation, &search->file_url, &url);
+    }
+    if (code == EXIT_DONE && url) {
+        code = input_conclude(
+            search->invocation,
+            locate(search, url, search->file_url.place, &target));
+    }
+    if (code != EXIT_DONE || search->files.vhost) {
+        return code;
+    }
+    return find_file_vhost(search, &vhost);
+}
+
+/* The same for its management URL. */
+static enum exit_code require_file_api(const struct search *search)
+{
+    struct invocation *const invocation = search->invocation;
+    const struct lilyq_setting *const setting = &search->file_management;
+    const struct lilyq_url *read = NULL;
+    const char *url = NULL;
+
+    /* the broker URL must agree, and the check for one broker does the rest */
+    if (search->file_url.place && secret_is_missing(setting)) {
+        return EXIT_DONE;
+    }
+    const enum exit_code code = secret_resolve(invocation, setting, &url);
+
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    return input_conclude(
+        invocation,
+        lilyq_read_management_url(invocation->run, url, setting->place, &read));
+}
+
+/* Refuses a variable that must agree with a setting which cannot be read. */
+static enum exit_code require_environment(struct search *search)
+{
+    const unsigned parts = target_must_agree(&search->sources, &search->choice);
+    const char *name = URL_VARIABLE;
+    enum exit_code code = EXIT_DONE;
+
+    if ((parts & PART_URL) != 0) {
+        code = require_file_url(search);
+    }
+    if (code == EXIT_DONE && (parts & PART_MANAGEMENT) != 0) {
+        name = MANAGEMENT_VARIABLE;
+        code = require_file_api(search);
+    }
+    if (code != EXIT_INVALID) {
+        return code;
+    }
+    return command_refuse(
+        search->invocation,
+        "so %s cannot be checked against environment '%s': "
+        "correct that, or choose the broker with " URL_OPTIONS,
+        name, search->environment);
 }
 
 /*
- * Refuses a write that lilyq's own variables would lead away from the named
- * environment. They are easily left over in a shell.
+ * Chooses the broker of a run, whether or not the run connects: the source of
+ * each setting. Refuses a variable that contradicts the files.
  */
-static enum exit_code check_overrides(struct search *search)
+static enum exit_code choose_broker(struct search *search)
 {
-    const unsigned parts =
-        search->writes ? target_overridden(&search->sources, &search->choice)
-                       : 0;
-    const enum exit_code code =
-        (parts & PART_URL) != 0 ? check_url_variable(search) : EXIT_DONE;
+    struct target_sources *const sources = &search->sources;
+    const struct lilyq_setting *const management = &search->file_management;
+    enum exit_code code = find_parts(search);
 
-    return code == EXIT_DONE && (parts & PART_MANAGEMENT) != 0
-               ? check_management_variable(search)
-               : code;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    if (connection_is_named(search->invocation)) {
+        search->files = locate_files(*search);
+    }
+    sources->names_other_broker = names_other_broker(search);
+    sources->section_is_split =
+        is_shared(&search->file_url) != is_shared(management) ||
+        refers_to(management, MANAGEMENT_VARIABLE) ||
+        secret_is_missing(&search->file_url);
+    search->choice = target_choose(sources);
+    if (!search->is_offline) {
+        code = require_environment(search);
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+    return contradiction_check_variables(search->invocation, &search->files,
+                                         sources, &search->choice);
 }
 
 /* Takes the URL from the chosen source. */
@@ -914,13 +885,15 @@ static enum exit_code find_proxy(struct search *search)
 static enum exit_code note_unused(struct search *search)
 {
     const struct lilyq_connection *const found = search->found;
+    const char *const vhost =
+        address_vhost(search->invocation->arena, search->url);
     const struct {
         const char *key;
         const struct option_row *option;
         bool replaced;
     } keys[] = {
         {"vhost", &option_vhost,
-         found->vhost || search->choice.section_matches},
+         found->vhost || lq_str_equal_or_null(search->files.vhost, vhost)},
         {"username", &username_option, found->username != NULL},
         {"management_url", &option_management_url,
          found->read_management_url != NULL},
@@ -1060,6 +1033,54 @@ static enum exit_code set_check(const struct search *search,
                                use == USE_DECLARE || use == USE_POLICIES, api));
 }
 
+/* Whether the password of the run is written in its files, or named there. */
+static bool has_files_password(const struct search *search)
+{
+    const struct target_choice *const choice = &search->choice;
+
+    if (choice->password != SOURCE_NONE) {
+        return choice->password == SOURCE_SECTION;
+    }
+    if (choice->url != SOURCE_SECTION && choice->url != SOURCE_LILY) {
+        return false;
+    }
+    return search->found->password || search->found->read_url->has_password;
+}
+
+/*
+ * Refuses a management URL that would take a password to a host which was not
+ * named together with it. The check for one broker would come too late.
+ */
+static enum exit_code check_api_host(const struct search *search,
+                                     const struct lilyq_target *target)
+{
+    const struct invocation *const invocation = search->invocation;
+    const struct target_choice *const choice = &search->choice;
+    const struct lilyq_url *const api = search->found->read_management_url;
+
+    if (!api || api->has_password) {
+        return EXIT_DONE;
+    }
+    if (choice->management != SOURCE_SECTION && has_files_password(search)) {
+        return contradiction_check_password(invocation, &search->files, target,
+                                            search->management_source);
+    }
+    if (choice->management != SOURCE_SECTION || choice->url != SOURCE_OPTION) {
+        return EXIT_DONE;
+    }
+    /* the files vouch for the host of their API only beside their own URL */
+    if (search->files.addresses ||
+        address_shares_host(invocation->arena, target)) {
+        return EXIT_DONE;
+    }
+    return command_refuse(
+        invocation,
+        "--url leads to %s, but %s names another host, so the "
+        "password was not sent: name that broker's API with "
+        "'--management-url'",
+        target->addresses, search->management_source);
+}
+
 /*
  * Refuses an application's URL that the section gives reason to doubt, if the
  * check for one broker would come too late for a password, or not at all.
@@ -1115,6 +1136,9 @@ static enum exit_code settle(const struct search *search, struct target *out)
     if (code == EXIT_DONE) {
         code = check_application(search, &target);
     }
+    if (code == EXIT_DONE) {
+        code = check_api_host(search, &target);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
@@ -1159,29 +1183,16 @@ static enum exit_code settle(const struct search *search, struct target *out)
                : EXIT_DONE;
 }
 
-/* Whether the run may write, or is the review of a write. */
-static bool is_write(const struct invocation *invocation, bool only_looks)
-{
-    const struct command_traits *const traits = &invocation->command->traits;
-
-    if (traits->only_reads) {
-        return option_named(invocation, "allow-writes") != NULL;
-    }
-    return traits->deploys || !only_looks;
-}
-
 static enum exit_code find(struct invocation *invocation, bool only_looks,
                            struct target *out)
 {
     static enum exit_code (*const steps[])(struct search *) = {
-        find_parts,      choose,      check_overrides, find_url,
-        find_vhost,      find_user,   find_management, find_proxy,
-        find_password,   note_unused, warn_no_effect,  find_tls,
-        find_in_consumer};
+        choose_broker,   find_url,   find_vhost,      find_user,
+        find_management, find_proxy, find_password,   note_unused,
+        warn_no_effect,  find_tls,   find_in_consumer};
     struct search search = {.invocation = invocation,
                             .found = &out->connection,
-                            .only_looks = only_looks,
-                            .writes = is_write(invocation, only_looks)};
+                            .only_looks = only_looks};
     enum exit_code code = EXIT_DONE;
 
     *out = (struct target){
@@ -1235,13 +1246,9 @@ static enum exit_code find_named_vhost(struct search *search, const char **out)
 {
     struct invocation *const invocation = search->invocation;
     struct lilyq_target target;
-    enum exit_code code = find_parts(search);
+    enum exit_code code = choose_broker(search);
 
-    if (code != EXIT_DONE) {
-        return code;
-    }
-    search->choice = target_choose(&search->sources);
-    if (!search->choice.section_counts) {
+    if (code == EXIT_DONE && !search->choice.section_counts) {
         code = find_url_text(search);
     }
     if (code == EXIT_DONE && own_url(search)) {
@@ -1273,7 +1280,8 @@ enum exit_code connection_named_vhost(struct invocation *invocation,
                                       const char **out)
 {
     const bool quiet = invocation->reporter.quiet;
-    struct search search = {.invocation = invocation, .is_offline = true};
+    struct search search = {
+        .invocation = invocation, .is_offline = true, .is_unplanned = true};
     enum exit_code code = EXIT_DONE;
 
     *out = option_named(invocation, option_vhost.name);

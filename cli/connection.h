@@ -7,6 +7,17 @@
 /* Names the directory of rescue files. */
 #define RESCUE_VARIABLE "LILYQ_RESCUE_DIR"
 
+#define PASSWORD_VARIABLE "LILYQ_PASSWORD"
+#define MANAGEMENT_VARIABLE "LILYQ_MANAGEMENT_URL"
+#define URL_VARIABLE "LILYQ_URL"
+#define URL_OPTIONS "'--url' and '--management-url'"
+
+/*
+ * Variables that applications read, and that may not be meant for lilyq. NULL
+ * ends the list.
+ */
+extern const char *const application_variables[];
+
 /* Options of commands that connect; other commands too have the other two. */
 extern const struct option_row *const connection_options[];
 extern const struct option_row option_vhost;
@@ -33,7 +44,7 @@ bool connection_is_named(const struct invocation *invocation);
  * the loaded files, an application's variable, and the defaults. The user and
  * password of [broker] do not apply to a URL from elsewhere: a password must
  * not go to a broker that it was not meant for. Reports what is wrong, such as
- * a variable that leads a write away from the named environment.
+ * a variable that leads away from the named environment.
  */
 enum exit_code connection_find(struct invocation *invocation,
                                struct target *out);

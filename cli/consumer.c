@@ -161,6 +161,12 @@ static enum exit_code fill(const struct invocation *invocation, const char *key,
     return code;
 }
 
+enum exit_code consumer_username(const struct invocation *invocation,
+                                 const char **out)
+{
+    return fill(invocation, "username", "'--username'", out);
+}
+
 /* As in Lily, the bundle adds to the system's authorities. */
 static enum exit_code add_authorities(const struct invocation *invocation,
                                       struct lilyq_connection *connection)
@@ -183,8 +189,7 @@ enum exit_code consumer_login(const struct invocation *invocation,
 {
     const bool needs_password = !connection->username && !connection->password;
     struct lilyq_setting password = {.kind = LILYQ_SETTING_ABSENT};
-    enum exit_code code =
-        fill(invocation, "username", "'--username'", &connection->username);
+    enum exit_code code = consumer_username(invocation, &connection->username);
 
     if (code == EXIT_DONE && needs_password) {
         code =

@@ -16,6 +16,10 @@ bool consumer_has_url(const struct invocation *invocation);
 enum exit_code consumer_url(const struct invocation *invocation,
                             const char **url, const char **source);
 
+/* Fills in the user of that URL, unless `*out` names one. */
+enum exit_code consumer_username(const struct invocation *invocation,
+                                 const char **out);
+
 /*
  * Fills in the user, password and TLS files that a connection lacks. Only for
  * the URL of consumer_url(): they must not go to another broker.

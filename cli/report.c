@@ -124,6 +124,9 @@ say(const struct invocation *invocation, const char *colour, const char *kind,
     const char *const start = invocation->reporter.colour ? colour : "";
     const char *const end = invocation->reporter.colour ? PLAIN : "";
 
+    if (invocation->reporter.muted) {
+        return;
+    }
     (void)fprintf(stderr, "%slilyq: %s%s", start, kind, end);
     format_wrapped(&invocation->reporter, strlen("lilyq: ") + strlen(kind),
                    format, args);

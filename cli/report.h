@@ -33,6 +33,7 @@ enum colour_choice {
 /* How messages are shown on standard error. */
 struct reporter {
     bool quiet;   /* errors only */
+    bool muted;   /* not even errors: for trying what a setting gives */
     bool verbose; /* details too */
     bool agent;   /* the MCP server reads them, and passes them to a model */
     bool colour;

@@ -19,21 +19,6 @@ static enum target_source first_with(const struct target_sources *sources,
     return SOURCE_NONE;
 }
 
-static bool matches_section(const struct target_sources *sources,
-                            enum target_source url)
-{
-    /* '--url' alone is the way to do without the API of [broker] */
-    if (url == SOURCE_OPTION && !sources->names_environment) {
-        return false;
-    }
-    /* the section has no URL: the check for one broker must decide */
-    if (url == SOURCE_APPLICATION ||
-        (url == SOURCE_VARIABLE && sources->api_must_agree)) {
-        return true;
-    }
-    return sources->same_login;
-}
-
 static enum target_source
 choose_management(const struct target_sources *sources,
                   const struct target_choice *choice)
@@ -77,7 +62,7 @@ struct target_choice target_choose(const struct target_sources *sources)
     const enum target_source last = counts ? SOURCE_SECTION : SOURCE_VARIABLE;
 
     choice.section_counts = counts;
-    choice.section_matches = counts || matches_section(sources, choice.url);
+    choice.section_matches = counts || !sources->names_other_broker;
     choice.management = choose_management(sources, &choice);
     choice.mixed = is_mixed(sources, &choice);
     choice.username = first_with(sources, PART_USERNAME, last);
@@ -85,21 +70,28 @@ struct target_choice target_choose(const struct target_sources *sources)
     return choice;
 }
 
-unsigned target_overridden(const struct target_sources *sources,
+unsigned target_must_agree(const struct target_sources *sources,
                            const struct target_choice *choice)
 {
     unsigned parts = 0;
 
+    if (!sources->names_environment || choice->url == SOURCE_OPTION) {
+        return 0;
+    }
     if (choice->url == SOURCE_VARIABLE &&
         (has(sources, SOURCE_SECTION, PART_URL) ||
          has(sources, SOURCE_SECTION, PART_VHOST))) {
         parts |= PART_URL;
     }
-    if (choice->management == SOURCE_VARIABLE &&
+    /* an environment that gives the run both URLs leaves the variable unused */
+    if (choice->url == SOURCE_SECTION || choice->management == SOURCE_OPTION) {
+        return parts;
+    }
+    if (has(sources, SOURCE_VARIABLE, PART_MANAGEMENT) &&
         has(sources, SOURCE_SECTION, PART_MANAGEMENT)) {
         parts |= PART_MANAGEMENT;
     }
-    return sources->names_environment ? parts : 0;
+    return parts;
 }
 
 enum lilyq_broker_check target_check(const struct target_choice *choice,

@@ -32,11 +32,10 @@ enum target_part {
 /* What the sources say. */
 struct target_sources {
     unsigned parts[SOURCE_COUNT]; /* that each one has: enum target_part */
-    bool same_login; /* the first URL has the address, vhost and user of the
-                        section */
+    bool names_other_broker;      /* the files, than '--url' or LILYQ_URL */
     bool names_environment;
-    bool section_is_split; /* its two URLs are written in different places */
-    bool api_must_agree;   /* a write; the environment has only an API */
+    /* The two URLs of the section may not be written for each other. */
+    bool section_is_split;
 };
 
 /* Where each part comes from. SOURCE_NONE: from the URL, or there is none. */
@@ -54,11 +53,10 @@ struct target_choice {
 struct target_choice target_choose(const struct target_sources *sources);
 
 /*
- * Where a variable of lilyq has replaced what a named environment says: the
- * bits PART_URL, for its URL or vhost, and PART_MANAGEMENT. A write needs both
- * to lead to the same place.
+ * Which variables of lilyq must lead to the place that a named environment
+ * says: the bits PART_URL, for its URL or vhost, and PART_MANAGEMENT.
  */
-unsigned target_overridden(const struct target_sources *sources,
+unsigned target_must_agree(const struct target_sources *sources,
                            const struct target_choice *choice);
 
 /* What a command does with its target. */

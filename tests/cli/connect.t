@@ -394,7 +394,7 @@ broker "url = amqp://$closed/own" "management_url = http://$closed"
 place=$(in_broker management_url)
 LILYQ_URL=amqp://$closed apply -v broker.ini
 has "$err" "management API from $place" "keeps a management_url for the file's address and user"
-LILYQ_URL=amqp://$closed/other apply -v broker.ini
+LILYQ_URL=amqp://$other/own apply -v broker.ini
 has "$err" "lilyq: $place does not apply to the URL of LILYQ_URL; '--management-url' does" \
     'says that a management_url is left out'
 hasnt "$err" 'management API from' 'and leaves it out'

@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# No variable leads a write away from the named environment. No run connects: each
+# No variable leads a run away from the named environment. No run connects: each
 # lacks a password, so one that goes on says which broker the password is for.
 
 # shellcheck disable=SC2016 # lilyq expands ${env:...}, not the shell
@@ -41,20 +41,15 @@ export LILYQ_URL=amqp://u@localhost:4/shop
 for command in apply 'apply -n' 'sync --yes' 'sync -n' migrate 'migrate -n' 'prune --expect 0' \
     'prune -n' rehearse 'dlq replay --expect 1 orders' 'dlq replay -n orders' \
     'dlq discard --expect 1 orders' 'dlq discard -n --dlq dead' \
-    'dlq restore --expect 1 --dlq dead letters.jsonl' 'mcp --allow-writes'; do
+    'dlq restore --expect 1 --dlq dead letters.jsonl' 'mcp --allow-writes' diff export \
+    'lint --all-queues' 'dlq list' 'dlq list --scan 1' 'dlq show orders' mcp \
+    'dlq export --output-file new.jsonl orders' 'plan -o definitions' policies permissions alerts; do
     read -ra words <<<"$command"
     LILYQ_ENV=staging run "$lilyq" "${words[@]}"
-    like "$status $err" '^2 .*LILYQ_URL contradicts' "$command is refused"
-done
-for command in diff export 'lint --all-queues' 'dlq list' 'dlq list --scan 1' 'dlq show orders' \
-    'dlq export --output-file new.jsonl orders' mcp; do
-    read -ra words <<<"$command"
-    LILYQ_MANAGEMENT_URL=http://localhost:9 run "$lilyq" "${words[@]}" --env staging
-    like "$err" 'LILYQ_URL overrides environment.*no password for localhost:4' \
-        "$command follows the variable, with a note"
+    like "$status $out$err" '^2 (lilyq: .*)?LILYQ_URL contradicts' "$command is refused"
 done
 run "$lilyq" apply
-has "$err" 'no password for localhost:4' 'so does a write without an environment'
+has "$err" 'no password for localhost:4' 'without an environment, the variable chooses the broker'
 goes "localhost:3 vhost 'shop'" '--url chooses any broker' --url amqp://u@localhost:3
 stops LILYQ_URL '--management-url does not' --management-url http://localhost:7
 
@@ -77,6 +72,10 @@ LILYQ_MANAGEMENT_URL=http://u:hush@localhost:9 stops LILYQ_MANAGEMENT_URL 'anoth
 like "$err" "URL: http://localhost:9.*'management_url': http://localhost:7, http://localhost:8" \
     'with both addresses'
 hasnt "$err" hush 'and no password'
+LILYQ_MANAGEMENT_URL=http://localhost:9 run "$lilyq" diff --env staging
+like "$status $err" '^2 .*LILYQ_MANAGEMENT_URL contradicts.*unset LILYQ_MANAGEMENT_URL' 'also for a read'
+LILYQ_URL=amqp://other@localhost:5 goes "localhost:5 vhost 'shop'" 'the advice works' -v
+like "$err" 'management API from .*localhost:7' "and another user gets the environment's API"
 LILYQ_MANAGEMENT_URL=http://other:hush@127.0.0.1:8/ goes "localhost:5 vhost 'shop'" \
     'one of its nodes is not, also with a login'
 LILYQ_MANAGEMENT_URL=http://localhost:9 goes "localhost:5 vhost 'shop'" \
@@ -105,6 +104,8 @@ environment 'management_url = http://localhost:7'
 goes "localhost:5 vhost 'shop'" 'the variable gives the URL for an API' -v
 like "$err" 'management API from .*localhost:7' 'which a write then checks it against'
 LILYQ_MANAGEMENT_URL=http://localhost:9 stops LILYQ_MANAGEMENT_URL 'and no variable replaces'
+LILYQ_URL='' AMQP_URL=amqp://u@localhost:5 LILYQ_MANAGEMENT_URL=http://localhost:9 \
+    stops LILYQ_MANAGEMENT_URL 'wherever the broker URL is from'
 
 environment 'policies = no' '[broker]' 'username = u'
 goes "localhost:5 vhost 'shop'" 'an environment may name no place'
@@ -116,6 +117,8 @@ STAGING_URL=$LILYQ_URL goes "localhost:5 vhost 'shop'" 'a reference is followed'
 run "$lilyq" apply --env staging
 like "$status $err" "^2 .*'STAGING_URL' is not set.*LILYQ_URL cannot be checked" \
     'and no variable stands in for one that has no value'
+run "$lilyq" policies --env staging
+exits 0 'but a command that does not connect needs no secret'
 environment "url = $LILYQ_URL" 'management_url = ${env:STAGING_API}'
 LILYQ_MANAGEMENT_URL=http://localhost:9 goes "localhost:5 vhost 'shop'" \
     'except for the API of a broker that agrees'

@@ -28,12 +28,12 @@ chooses() {
 }
 
 for variable in RABBITMQ_URL AMQP_URL; do
-    run env "$variable=amqp://u:hush@localhost:4/live" "$lilyq" apply --env staging \
+    run env "$variable=amqp://app:hush@localhost:4/live" "$lilyq" apply --env staging \
         entries.ini broker.ini
     chooses "localhost:5, localhost:6 vhost 'shop'" "the environment outranks $variable"
     hasnt "$err" "$variable" 'without a word'
 done
-LILYQ_ENV=staging AMQP_URL=amqp://u@localhost:5/live apply broker.ini
+LILYQ_ENV=staging AMQP_URL=amqp://app@localhost:5/live apply broker.ini
 chooses "localhost:5, localhost:6 vhost 'shop'" 'so does the environment of LILYQ_ENV'
 AMQP_URL=amqp://u@localhost:4 apply --env qa broker.ini
 chooses "localhost:4 vhost 'qa'" 'the variable gives the broker for a vhost alone'
@@ -46,13 +46,14 @@ for command in apply diff; do
 done
 apply --env shared broker.ini
 chooses "localhost:4 vhost 'shared'" 'an environment may refer to the variable'
-LILYQ_URL=amqp://u@localhost:7 run "$lilyq" diff --env staging entries.ini broker.ini
-chooses "localhost:7 vhost 'shop'" 'LILYQ_URL wins for a read'
+LILYQ_URL=amqp://u@localhost:6 run "$lilyq" diff --env staging entries.ini broker.ini
+chooses "localhost:6 vhost 'shop'" 'LILYQ_URL may choose one of its nodes'
 has "$err" "LILYQ_URL overrides environment 'staging' (broker.ini:2: " 'and says so'
 apply --env staging --url amqp://u@localhost:8 broker.ini
 chooses "localhost:8 vhost 'shop'" '--url wins'
 has "$err" "--url overrides environment 'staging'" 'and says so too'
-run "$lilyq" plan -o definitions --env staging entries.ini broker.ini
+RABBITMQ_URL=amqp://app@localhost:4/live run "$lilyq" plan -o definitions --env staging \
+    entries.ini broker.ini
 is "$(jq -r '.queues[0].vhost' "$out_file")" shop "a plan is for the environment's vhost"
 unset RABBITMQ_URL
 

@@ -21,8 +21,7 @@ static void give(struct target_sources *sources, const char *holders,
     }
 }
 
-/* Facts: e(nvironment), the section's l(ogin), s(plit), w(rite to an
- * environment that has only an API). */
+/* Facts: e(nvironment), the files name an o(ther) broker, s(plit). */
 static const struct {
     const char *urls;
     const char *apis;
@@ -30,20 +29,21 @@ static const struct {
     const char *chosen; /* the source of the URL, and of the API */
     const char *checks; /* enum lilyq_broker_check, by enum target_use */
 } cases[] = {
-    {"", "", "", "--", "00000"},         {"", "ovs", "", "-o", "00000"},
-    {"ovasl", "ovs", "", "oo", "00110"}, {"os", "vs", "e", "o-", "00000"},
-    {"os", "vs", "el", "os", "11110"},   {"os", "s", "l", "o-", "00000"},
-    {"vasl", "vs", "e", "vv", "11310"},  {"vs", "vs", "el", "vv", "11310"},
-    {"vs", "s", "el", "vs", "11110"},    {"vs", "s", "e", "v-", "00000"},
-    {"v", "o", "", "vo", "23330"},       {"sla", "s", "", "ss", "11110"},
-    {"sa", "vs", "e", "ss", "11110"},    {"la", "", "", "l-", "00000"},
-    {"a", "s", "", "as", "53330"},       {"a", "vs", "", "av", "53330"},
-    {"a", "vs", "e", "as", "53330"},     {"a", "v", "", "av", "53330"},
-    {"sl", "vs", "e", "ss", "11110"},    {"s", "vs", "", "sv", "53330"},
-    {"s", "v", "e", "sv", "53330"},      {"s", "s", "es", "ss", "53330"},
-    {"l", "s", "", "ls", "53330"},       {"l", "v", "", "lv", "53330"},
-    {"v", "s", "e", "v-", "00000"},      {"v", "s", "ew", "vs", "53330"},
-    {"v", "vs", "ew", "vv", "11310"},    {"o", "s", "ew", "o-", "00000"},
+    {"", "", "", "--", "00000"},          {"", "ovs", "", "-o", "00000"},
+    {"ovasl", "ovs", "o", "oo", "00110"}, {"os", "vs", "eo", "o-", "00000"},
+    {"os", "vs", "e", "os", "11110"},     {"os", "s", "", "os", "11110"},
+    {"vasl", "vs", "eo", "vv", "11310"},  {"vs", "vs", "e", "vv", "11310"},
+    {"vs", "s", "e", "vs", "11110"},      {"vs", "s", "eo", "v-", "00000"},
+    {"v", "o", "", "vo", "23330"},        {"sla", "s", "", "ss", "11110"},
+    {"sa", "vs", "e", "ss", "11110"},     {"la", "", "", "l-", "00000"},
+    {"a", "s", "", "as", "53330"},        {"a", "vs", "", "av", "53330"},
+    {"a", "vs", "e", "as", "53330"},      {"a", "v", "", "av", "53330"},
+    {"sl", "vs", "e", "ss", "11110"},     {"s", "vs", "", "sv", "53330"},
+    {"s", "v", "e", "sv", "53330"},       {"s", "s", "es", "ss", "53330"},
+    {"l", "s", "", "ls", "53330"},        {"l", "v", "", "lv", "53330"},
+    {"v", "s", "", "vs", "53330"},        {"v", "s", "e", "vs", "53330"},
+    {"v", "vs", "e", "vv", "11310"},      {"o", "s", "e", "os", "53330"},
+    {"vl", "s", "", "vs", "53330"},       {"vl", "s", "o", "v-", "00000"},
 };
 
 static void chooses_as_the_table_says(void **state)
@@ -52,10 +52,9 @@ static void chooses_as_the_table_says(void **state)
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); ++i) {
         const char *const facts = cases[i].facts;
         struct target_sources sources = {
-            .same_login = strchr(facts, 'l') != NULL,
+            .names_other_broker = strchr(facts, 'o') != NULL,
             .names_environment = strchr(facts, 'e') != NULL,
-            .section_is_split = strchr(facts, 's') != NULL,
-            .api_must_agree = strchr(facts, 'w') != NULL};
+            .section_is_split = strchr(facts, 's') != NULL};
         static const enum target_use uses[] = {
             USE_READ, USE_DECLARE, USE_POLICIES, USE_SCRATCH, USE_SESSION};
         struct target_choice choice;
@@ -73,20 +72,21 @@ static void chooses_as_the_table_says(void **state)
     }
 }
 
-static void names_what_a_variable_takes_from_an_environment(void **state)
+static void names_the_variables_that_must_agree(void **state)
 {
     static const struct {
         const char *urls;
         const char *apis;
         const char *vhosts;
-        unsigned overridden;
+        unsigned must_agree;
     } rows[] = {
         {"vs", "s", "", PART_URL},
         {"v", "v", "s", PART_URL},
         {"vs", "ovs", "o", PART_URL},
         {"vs", "vs", "", PART_URL | PART_MANAGEMENT},
         {"v", "vs", "", PART_MANAGEMENT},
-        {"a", "vs", "", 0},
+        {"a", "vs", "", PART_MANAGEMENT},
+        {"l", "vs", "", PART_MANAGEMENT},
         {"v", "v", "", 0},
         {"s", "v", "s", 0},
         {"s", "vs", "", 0},
@@ -103,8 +103,8 @@ static void names_what_a_variable_takes_from_an_environment(void **state)
             give(&sources, rows[i].apis, PART_MANAGEMENT);
             give(&sources, rows[i].vhosts, PART_VHOST);
             choice = target_choose(&sources);
-            assert_int_equal(target_overridden(&sources, &choice),
-                             named == 1 ? rows[i].overridden : 0);
+            assert_int_equal(target_must_agree(&sources, &choice),
+                             named == 1 ? rows[i].must_agree : 0);
         }
     }
 }
@@ -127,7 +127,7 @@ static void check_parts(const struct target_sources *sources,
         const enum target_part part = parts[i];
         /* check_api() demands the check for one broker in its place */
         const bool may_cross =
-            part == PART_MANAGEMENT && (is_application || sources->same_login);
+            part == PART_MANAGEMENT && !sources->names_other_broker;
 
         /* a part comes from a source that has it, and an option wins */
         assert_true(chosen[i] == SOURCE_NONE || has(sources, chosen[i], part));
@@ -148,13 +148,10 @@ static void check_api(const struct target_sources *sources,
     const bool has_both =
         choice->url != SOURCE_NONE && choice->management != SOURCE_NONE;
     const bool agree = choice->management == SOURCE_SECTION &&
-                       sources->same_login && choice->url != SOURCE_APPLICATION;
+                       has(sources, SOURCE_SECTION, PART_URL) &&
+                       !sources->section_is_split;
 
-    if (in_section && choice->url == SOURCE_APPLICATION) {
-        assert_int_not_equal(choice->management, SOURCE_NONE);
-    }
-    if (in_section && sources->same_login &&
-        (choice->url != SOURCE_OPTION || sources->names_environment)) {
+    if (in_section && !sources->names_other_broker) {
         assert_int_not_equal(choice->management, SOURCE_NONE);
     }
     if (in_section && sources->names_environment &&
@@ -184,7 +181,7 @@ static void keeps_the_rules_in_every_combination(void **state)
                       n >> 5 & (PART_URL | PART_MANAGEMENT | PART_PASSWORD),
                       n >> 10 & 31, n >> 15 & 1, n >> 16 & 1},
             .names_environment = n >> 17 & 1,
-            .same_login = n >> 18 & 1,
+            .names_other_broker = n >> 18 & 1,
             .section_is_split = n >> 19 & 1};
 
         /* no variable names a vhost or a user */
@@ -201,7 +198,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(chooses_as_the_table_says),
-        cmocka_unit_test(names_what_a_variable_takes_from_an_environment),
+        cmocka_unit_test(names_the_variables_that_must_agree),
         cmocka_unit_test(keeps_the_rules_in_every_combination),
     };
 
