@@ -9,6 +9,7 @@ import struct
 
 import pika
 
+import migrate_delayed
 from harness import broker, relay
 from harness.fixture import run_cases
 from harness.migrations import (BIND, DECLARE, DELETE, MOMENTS, TEMPORARY, Before, await_policy,
@@ -616,6 +617,7 @@ def puts_no_probe_into_a_queue(test):
 
 
 CASES = [
+    *migrate_delayed.CASES,
     (puts_no_probe_into_a_queue,),
     (fails_if_a_backlog_expires_behind_a_late_retry,),
     (refuses_to_let_a_backlog_expire_behind_a_delay,),

@@ -392,15 +392,16 @@ static void add_inflow(const struct lq_flows *flows, struct demand *demand,
     const struct lq_live_queue *const queue = source->queue;
     const struct lq_queue_limits limits =
         lq_limits_of_live(queue, &flows->migration->future);
+    const uint64_t dead_letters = source->held - source->delayed;
     const uint64_t count = limits.ttl_millis <= LQ_EXPIRY_HORIZON_MILLIS
                                ? queue->messages
-                               : source->held + source->expiring;
-    const uint64_t awaited = source->is_moved ? source->held : count;
+                               : dead_letters + source->expiring;
+    const uint64_t awaited = source->is_moved ? dead_letters : count;
 
     add_amount(demand, &demand->inflow, source, count);
     demand->unattended |= count > 0 && queue->consumers == 0;
     demand->blocks |= awaited > 0 && source->is_deleted &&
-                      (limits.at_least_once || source->held > 0);
+                      (limits.at_least_once || dead_letters > 0);
     check_by_name(flows, demand, source, count, diags);
 }
 
@@ -722,7 +723,7 @@ static void add_backlog(struct demand *demand, const struct lq_backlog *backlog)
     if (backlog) {
         demand->grows |= backlog->grows;
         add_amount(demand, &demand->backlog, backlog,
-                   backlog->queue->messages - backlog->held);
+                   backlog->queue->messages - backlog->held + backlog->delayed);
     }
 }
 

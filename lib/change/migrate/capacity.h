@@ -20,7 +20,8 @@ struct lq_backlog {
     bool is_estimated;  /* its bytes, from statistics of other messages */
     bool may_expire;    /* a message that was read has its own expiration */
     bool grows;    /* its messages count for more bytes once they are moved */
-    uint64_t held; /* at-least-once dead letters among the messages */
+    uint64_t held; /* among the messages, as in struct lq_depth */
+    uint64_t delayed;        /* among those: they move once they are due */
     uint64_t expiring;       /* known to have a short expiration of their own */
     uint64_t property_bytes; /* 0: unknown */
     struct lq_array keys;    /* as in struct lq_inspection; none: unread */
@@ -53,6 +54,7 @@ struct lq_flows {
     bool has_unread;        /* a backlog `is_read_later` */
     bool is_dry;            /* only a later run will read those */
     struct lq_diags *diags; /* of lq_flows_describe(), for the caller to set */
+    uint64_t drain_millis;  /* '--drain-timeout', for the caller to set */
     /* private */
     struct lq_array targets;
     struct lq_map backlog_index; /* by queue */

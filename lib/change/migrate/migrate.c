@@ -229,6 +229,7 @@ static enum lq_status check(struct lq_migrate_job *job)
         status =
             lq_flows_find(&job->input, &job->migration, diags->arena, flows);
         flows->diags = diags;
+        flows->drain_millis = job->request->drain_millis;
     }
     if (status == LQ_OK) {
         status = lq_preflight_broker(job->session, &job->migration);

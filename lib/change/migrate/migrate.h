@@ -15,6 +15,7 @@ struct lq_migrate_request {
     bool logs_transitions;    /* as in struct lq_execution */
     bool closes_busy;         /* the same */
     bool is_live;             /* LILYQ_OPTION_LIVE */
+    uint64_t drain_millis;    /* `wait_millis` of struct lq_execution */
     uint64_t attach_millis;   /* the length of each trial; 0: the default */
     /*
      * As part of a sync, it changes the policies of definitions. With

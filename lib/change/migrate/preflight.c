@@ -15,6 +15,7 @@
 #include "core/policy/settings.h"
 #include "core/routing/purpose.h"
 #include "messages/transfer/cost.h"
+#include "messages/transfer/delayed.h"
 #include "messages/transfer/poll.h"
 
 #include <string.h>
@@ -543,6 +544,58 @@ static enum lq_status read_depths(struct lq_session *session,
     return status;
 }
 
+/*
+ * The replacement that needs the queue of a backlog empty, or NULL. A refusal
+ * to resume would leave messages out of service, so that run finds out later.
+ */
+static const struct lq_replaced *emptied_by(const struct lq_flows *flows,
+                                            const struct lq_backlog *backlog)
+{
+    const struct lq_array *const items = &flows->migration->replaced;
+    const struct lq_replaced *item =
+        lq_map_get(&flows->migration->replaced_index, backlog->queue->name);
+
+    for (size_t i = 0; !item && backlog->is_deleted && i < items->count; ++i) {
+        const struct lq_replaced *const at = lq_array_pointer(items, i);
+
+        item = lq_old_queue(at) == backlog->queue ? at : NULL; /* a rename */
+    }
+    if (!item || lq_old_queue(item) != backlog->queue ||
+        (item->live[LQ_TEMPORARY] && !item->renames)) {
+        return NULL;
+    }
+    return item;
+}
+
+/* Judges each queue to be emptied until its verdict in `results` is final. */
+static enum lq_status read_delayed(struct lq_session *session,
+                                   const struct lq_flows *flows,
+                                   const struct lq_depth *depths,
+                                   struct lq_delayed_result *results,
+                                   bool *is_open)
+{
+    enum lq_status status = LQ_OK;
+
+    for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
+        const struct lq_replaced *const item =
+            results[i].verdict == LQ_DELAYED_OPEN
+                ? emptied_by(flows, lq_array_pointer(&flows->backlogs, i))
+                : NULL;
+
+        if (!item) {
+            continue;
+        }
+        status = lq_delayed_read(
+            session,
+            &(struct lq_delayed_query){.depth = &depths[i],
+                                       .limits = &item->former,
+                                       .drain_millis = flows->drain_millis},
+            &results[i]);
+        *is_open |= results[i].verdict == LQ_DELAYED_OPEN;
+    }
+    return status;
+}
+
 enum lq_status lq_preflight_count(struct lq_session *session,
                                   const struct lq_flows *flows)
 {
@@ -551,8 +604,10 @@ enum lq_status lq_preflight_count(struct lq_session *session,
     const size_t count = flows->backlogs.count;
     struct lq_depth *const depths =
         lq_alloc_array(flows->arena, count, sizeof(*depths));
+    struct lq_delayed_result *const delayed =
+        lq_alloc_array(flows->arena, count, sizeof(*delayed));
 
-    if (!depths) {
+    if (!depths || !delayed) {
         return LQ_NOMEM;
     }
     for (size_t i = 0; i < count; ++i) {
@@ -564,14 +619,21 @@ enum lq_status lq_preflight_count(struct lq_session *session,
     enum lq_status status = LQ_OK;
 
     while (lq_poll_next(&poll, &status)) {
+        bool is_open = false;
+
         status = read_depths(session, flows, depths);
-        poll.is_done =
-            !should_read_again(flows, depths, lq_now_millis() - began);
+        if (status == LQ_OK) {
+            status = read_delayed(session, flows, depths, delayed, &is_open);
+        }
+        poll.is_done = !is_open && !should_read_again(flows, depths,
+                                                      lq_now_millis() - began);
     }
     for (size_t i = 0; i < count && status == LQ_OK; ++i) {
         if (!depths[i].api_only || depths[i].total.known) {
             take_depth(session, flows, all[i], &depths[i]);
         }
+        all[i]->delayed = lq_min(all[i]->held, delayed[i].messages);
+        (void)lq_delayed_refuse(session, depths[i].queue, &delayed[i]);
     }
     return lq_unless_refused(session, status);
 }
@@ -607,7 +669,7 @@ static enum lq_status inspect(struct lq_session *session,
 {
     struct lq_live_queue *const queue = backlog->queue;
     struct lq_inspection found;
-    const enum lq_status status =
+    enum lq_status status =
         lq_inspect_queue(session, node_of(flows, backlog), false, &found);
 
     backlog->is_measured = true;
@@ -618,8 +680,18 @@ static enum lq_status inspect(struct lq_session *session,
     lq_backlog_update(backlog, &found);
     backlog->has_amqp10 = found.amqp10 > 0;
     found.amqp10 = 0; /* the steps have it among their risks */
-    return backlog->is_moved ? lq_inspection_check(session, queue->name, &found)
-                             : LQ_OK;
+    if (!backlog->is_moved) {
+        return LQ_OK;
+    }
+    const struct lq_replaced *const item = emptied_by(flows, backlog);
+
+    /* the messages of a rename go straight to the queue in which they stay */
+    if (item && !item->renames) {
+        status = lq_delayed_check_move(
+            session, queue->name, (struct lq_count){true, found.delayed},
+            found.due_at, &item->limits[LQ_TEMPORARY], flows->drain_millis);
+    }
+    return lq_worse(status, lq_inspection_check(session, queue->name, &found));
 }
 
 enum lq_status lq_preflight_messages(struct lq_session *session,

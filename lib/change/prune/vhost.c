@@ -40,10 +40,13 @@ static void list_queue(const struct lq_live *live, const char *name,
 
 /*
  * Counts the messages of queues, in every state. A lower bound is enough to
- * plan and to refuse: each deletion proves its queue empty.
+ * plan and to refuse: each deletion proves its queue empty. Delayed messages
+ * show only in the totals, so a queue in `unplanned`, which may be NULL, waits
+ * for new ones.
  */
 static enum lq_status count_messages(struct lq_session *session,
                                      const struct lq_array *list,
+                                     const struct lq_map *unplanned,
                                      const struct lq_map *fed)
 {
     struct lq_live_queue *const *const queues = list->items;
@@ -56,9 +59,17 @@ static enum lq_status count_messages(struct lq_session *session,
     for (size_t i = 0; i < list->count; ++i) {
         depths[i] = lq_depth_of(lq_present_name(queues[i]));
     }
-    const enum lq_status status =
-        lq_depth_count(session, depths, list->count, false);
+    enum lq_status status = lq_depth_count(session, depths, list->count, false);
+    bool may_hide = false;
 
+    for (size_t i = 0; i < list->count; ++i) {
+        may_hide |= !depths[i].fresh && depths[i].total.value == 0 &&
+                    unplanned && lq_map_get(unplanned, queues[i]->name);
+    }
+    if (status == LQ_OK && may_hide &&
+        lq_broker_does(session->version, LQ_DOES_DELIVERY_TIME)) {
+        status = lq_depth_wait(session, depths, list->count, LQ_DEPTH_FRESH);
+    }
     for (size_t i = 0; i < list->count && status == LQ_OK; ++i) {
         struct lq_live_queue *const queue = queues[i];
 
@@ -81,6 +92,7 @@ enum lq_status lq_prune_count(struct lq_session *session,
     struct lq_diff entries;
     struct lq_array queues = {.item_size = sizeof(struct lq_live_queue *)};
     struct lq_map listed = {.arena = arena};
+    struct lq_map unplanned = {.arena = arena}; /* set of queues */
     enum lq_status status = lq_unwanted_find(about, arena, &files, &entries);
     bool counts_all = lq_owner_lists_keys(about->live, whole->owner);
 
@@ -88,6 +100,9 @@ enum lq_status lq_prune_count(struct lq_session *session,
         const struct lq_finding *const finding = lq_diff_at(&files, i);
 
         counts_all |= finding->binding != NULL;
+        if (finding->resource == LQ_QUEUE) {
+            lq_map_keep(&unplanned, finding->name, finding);
+        }
         if (finding->resource == LQ_QUEUE ||
             (finding->binding && !finding->to_exchange)) {
             list_queue(about->live, finding->name, &listed, &queues);
@@ -98,8 +113,9 @@ enum lq_status lq_prune_count(struct lq_session *session,
             list_queue(about->live, whole->queues[i].name, &listed, &queues);
         }
     }
-    status = status == LQ_OK ? count_messages(session, &queues, &about->fed)
-                             : status;
+    if (status == LQ_OK) {
+        status = count_messages(session, &queues, &unplanned, &about->fed);
+    }
     lq_array_init(&about->emptied, sizeof(const char *));
     for (size_t i = 0; status == LQ_OK && i < queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_array_pointer(&queues, i);
@@ -359,8 +375,9 @@ static enum lq_status count_consumers(struct lq_session *session,
     for (size_t i = 0; i < names.count; ++i) {
         list_queue(about->live, lq_array_pointer(&names, i), &listed, &queues);
     }
-    return queues.count > 0 ? count_messages(session, &queues, &about->fed)
-                            : LQ_OK;
+    return queues.count > 0
+               ? count_messages(session, &queues, NULL, &about->fed)
+               : LQ_OK;
 }
 
 /* Plans once to know which queues matter, and once more with their figures. */
@@ -397,7 +414,7 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
         status = check_right(session, step, about);
     }
     if (status == LQ_OK) {
-        status = count_messages(session, &queues, &about->fed);
+        status = count_messages(session, &queues, NULL, &about->fed);
     }
     if (status == LQ_OK) {
         status = lq_prune(about, session->diags, out);

@@ -146,7 +146,9 @@ static enum lq_status declare_queues(const struct lq_stage *stage)
 
         lq_queue_run_of(stage->execution, step->name)->only_ready =
             step->replaced && lq_is_temporary(step->name) &&
-            lq_holds_nothing(&step->replaced->limits[LQ_TEMPORARY]);
+            lq_holds_nothing(&step->replaced->limits[LQ_TEMPORARY]) &&
+            !lq_may_get_delayed(stage->execution,
+                                &step->replaced->limits[LQ_TEMPORARY]);
         status = lq_probe_declared(session, step->queue);
     }
     for (size_t i = 0; i < stage->count && status == LQ_OK; ++i) {

@@ -13,6 +13,7 @@
 #include "messages/format/digest.h"
 #include "messages/format/letter.h"
 #include "messages/transfer/copy_marks.h"
+#include "messages/transfer/delayed.h"
 #include "messages/transfer/drain.h"
 #include "messages/transfer/inspect.h"
 #include "messages/transfer/republish.h"
@@ -244,6 +245,21 @@ static size_t paced_window(const struct lq_step *step)
     return (size_t)lq_min(lq_usual_capacity(limits) / 4 + 1, LQ_DRAIN_WINDOW);
 }
 
+/* Keeps a message that no check has read out of a queue that would hold it. */
+static enum lq_status check_delay(const struct lq_move *move,
+                                  const struct lq_message *message)
+{
+    const struct lq_execution *const execution = move->execution;
+
+    if (!move->limits || !lq_is_temporary(move->step->to) ||
+        execution->rollback || lq_goes_back(move->step)) {
+        return LQ_OK;
+    }
+    return lq_delayed_check_move(
+        execution->session, move->step->name, (struct lq_count){false, 1},
+        lq_delivery_time(message), move->limits, execution->wait_millis);
+}
+
 static enum lq_status prepare(void *data, struct lq_message *message,
                               struct lq_arena *scratch, bool *drop)
 {
@@ -262,6 +278,9 @@ static enum lq_status prepare(void *data, struct lq_message *message,
     const struct lq_message delivered = *message;
     enum lq_status status = pause_if_due(move);
 
+    if (status == LQ_OK) {
+        status = check_delay(move, message);
+    }
     if (status != LQ_OK) {
         return status;
     }

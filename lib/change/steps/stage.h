@@ -52,6 +52,7 @@ struct lq_queue_run {
     struct lq_move *paused; /* the move from it that lq_move_for() has paused */
     struct lq_aside_queue
         *aside;          /* takes what a move from it cannot publish; or NULL */
+    bool awaits_held;    /* lq_check_delayed() has found them worth the wait */
     unsigned late_moves; /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
     /* When a count of 0 proves that its backlog is gone; 0: it is bound. */
@@ -136,10 +137,22 @@ static inline uint64_t lq_usual_capacity(const struct lq_queue_limits *limits)
     return lq_min(limits->messages, limits->bytes / LQ_USUAL_MESSAGE_BYTES);
 }
 
-/* Whether a queue that only lilyq consumes has none but ready messages. */
+/*
+ * Whether the settings leave a queue that only lilyq consumes none but ready
+ * messages. A publisher may still delay some: see lq_may_get_delayed().
+ */
 static inline bool lq_holds_nothing(const struct lq_queue_limits *limits)
 {
-    return limits->known && !limits->at_least_once && !limits->delays_requeues;
+    return limits->known && !limits->at_least_once &&
+           !limits->has_delayed_retry;
+}
+
+/* Whether a queue holds a message that has a future delivery time. */
+static inline bool lq_may_get_delayed(const struct lq_execution *execution,
+                                      const struct lq_queue_limits *limits)
+{
+    return limits->quorum &&
+           lq_broker_may(execution->session->version, LQ_DOES_DELIVERY_TIME);
 }
 
 /* Whether the switch of a step is putting its former queues back. */
@@ -282,6 +295,14 @@ enum lq_status lq_count_returned(struct lq_execution *execution,
  * reaches a queue whose messages were moved is moved too.
  */
 enum lq_status lq_wait_until_empty(const struct lq_stage *stage) LQ_CHECK;
+
+/*
+ * wait.c: refuses if the queue of a step, whose depth was just read, holds
+ * delayed messages for longer than the run would wait.
+ */
+enum lq_status lq_check_delayed(const struct lq_execution *execution,
+                                const struct lq_step *step,
+                                const struct lq_depth *depth) LQ_CHECK;
 
 /* unbind.c: after a stage's unbinds, deletes the bindings that they missed. */
 enum lq_status lq_unbind_remaining(const struct lq_stage *stage) LQ_CHECK;

@@ -219,6 +219,31 @@ static enum lq_status judge(const struct tally *tally, uint64_t missing)
     return LQ_OK;
 }
 
+/*
+ * Adds the moved messages that the holder keeps until their delivery time to
+ * `*found`. The totals decide, since the broker has its own clock.
+ */
+static enum lq_status count_delayed(const struct tally *tally, uint64_t *found)
+{
+    const struct lq_inspection *const got = &tally->run->got;
+    struct lq_depth depth = lq_depth_of(tally->queue);
+
+    if (*found >= tally->expected || got->timed == 0 ||
+        !lq_may_get_delayed(tally->execution,
+                            &tally->item->limits[tally->holder])) {
+        return LQ_OK;
+    }
+    const enum lq_status status =
+        lq_depth_wait(tally->execution->session, &depth, 1, LQ_DEPTH_FRESH);
+
+    if (depth.fresh) {
+        *found = lq_max(*found, lq_min(*found + got->timed, depth.total.value));
+    } else {
+        *found += got->delayed;
+    }
+    return status;
+}
+
 /* Compares the holder with what is expected, beginning with a recent count. */
 static enum lq_status count(const struct tally *tally,
                             struct lq_queue_stats stats)
@@ -252,9 +277,15 @@ static enum lq_status count(const struct tally *tally,
     if (tally->item->is_live && tally->holder == LQ_ORIGINAL) {
         return LQ_OK;
     }
+    uint64_t found = stats.ready;
+
+    status = count_delayed(tally, &found);
+    if (status != LQ_OK) {
+        return status;
+    }
+    run->has_others = stats.consumers > 0 || found != run->took;
     /* newer messages may have taken the place of expired ones */
-    const uint64_t found =
-        lq_min(stats.ready, tally->expected - tally->overdue);
+    found = lq_min(found, tally->expected - tally->overdue);
     if (found < tally->expected &&
         (stats.consumers > 0 || tally->had_consumers)) {
         lq_warning(session->diags, NULL,

@@ -4,6 +4,7 @@
 #include "core/base/hooks.h"
 #include "core/base/long_wait.h"
 #include "core/base/text.h"
+#include "messages/transfer/delayed.h"
 #include "messages/transfer/poll.h"
 #include "messages/transfer/quorum_timing.h"
 
@@ -120,6 +121,49 @@ static bool is_overdue(const struct drain_wait *wait,
     return false;
 }
 
+/* Those of the queue that a step empties. */
+static struct lq_queue_limits limits_of(const struct lq_execution *execution,
+                                        const struct lq_step *step)
+{
+    const struct lq_live_queue *const live =
+        lq_live_queue(&execution->session->live, step->name);
+
+    if (step->replaced) {
+        return lq_is_temporary(step->name)
+                   ? step->replaced->limits[LQ_TEMPORARY]
+                   : step->replaced->former;
+    }
+    return live ? lq_limits_of_live(live, NULL)
+                : (struct lq_queue_limits){.known = false};
+}
+
+enum lq_status lq_check_delayed(const struct lq_execution *execution,
+                                const struct lq_step *step,
+                                const struct lq_depth *depth)
+{
+    struct lq_queue_run *const run = lq_queue_run_of(execution, step->name);
+    struct lq_delayed_result result;
+
+    run->awaits_held &= depth->held.value > 0;
+    /* a rollback waits for no held message */
+    if (depth->held.value == 0 || run->awaits_held || execution->rollback) {
+        return LQ_OK;
+    }
+    const struct lq_queue_limits limits = limits_of(execution, step);
+    const struct lq_delayed_query query = {.depth = depth,
+                                           .limits = &limits,
+                                           .drain_millis =
+                                               execution->wait_millis,
+                                           .has_begun = true};
+    const enum lq_status status =
+        lq_delayed_read(execution->session, &query, &result);
+
+    run->awaits_held = result.verdict == LQ_DELAYED_PASS;
+    return status == LQ_OK
+               ? lq_delayed_refuse(execution->session, step->name, &result)
+               : status;
+}
+
 static enum lq_status check_queue(struct drain_wait *wait, size_t index)
 {
     const struct lq_step *const step = &wait->stage->steps[index];
@@ -129,9 +173,10 @@ static enum lq_status check_queue(struct drain_wait *wait, size_t index)
     if (depth->fresh && depth->held.value > 0 && !wait->has_held &&
         !execution->rollback) {
         wait->has_held = true;
-        lq_hooks_notice(wait->session->hooks,
-                        "waiting for the broker to deliver held dead "
-                        "letters, which takes up to 6 min, or delayed retries");
+        lq_hooks_notice(
+            wait->session->hooks,
+            "waiting for the broker to deliver held dead "
+            "letters, which takes up to 6 min, or delayed messages");
     }
     if (step->may_retire && depth->ready > 0 && execution->may_stop) {
         const bool is_fed = is_overdue(wait, step);
@@ -177,7 +222,11 @@ static enum lq_status poll_queues(struct drain_wait *wait,
         const struct lq_depth *const depth = &wait->depths[i];
         const uint64_t before = lq_now_millis();
 
-        status = check_queue(wait, i);
+        status = lq_check_delayed(wait->stage->execution,
+                                  &wait->stage->steps[i], depth);
+        if (status == LQ_OK) {
+            status = check_queue(wait, i);
+        }
         wait->progressed += lq_now_millis() - before; /* a move is no wait */
         messages += depth->total.value;
         const bool is_settled =
@@ -220,7 +269,7 @@ static enum lq_status give_up(const struct drain_wait *wait,
 
     if (busy->held.value > 0) {
         advice = "; make room in the queue that it dead-letters to, or wait "
-                 "for delayed retries with '--drain-timeout'";
+                 "for delayed messages with '--drain-timeout'";
     } else if (busy->unacked.value > 0) {
         advice = "; stop the client that has not acknowledged them";
     }

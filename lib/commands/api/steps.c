@@ -80,6 +80,9 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
                                      &run->diags, saved);
         job->saved = status == LQ_OK ? saved : NULL;
     }
+    if (job->migrate) {
+        job->migrate->drain_millis = job->options->wait_millis;
+    }
     if (job->migrate && lq_option_number(run, LILYQ_OPTION_LIVE)) {
         job->migrate->is_live = true;
         job->migrate->attach_millis =

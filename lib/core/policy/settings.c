@@ -261,6 +261,9 @@ struct lq_queue_limits lq_limits_of(const struct lq_queue_facts *facts)
             lq_broker_may(facts->broker, LQ_DOES_DELAYED_RETRY) &&
             (lq_str_equal_or_null(retry, "all") ||
              lq_str_equal_or_null(retry, "returned")),
+        .has_delayed_retry =
+            lq_broker_may(facts->broker, LQ_DOES_DELAYED_RETRY) && retry &&
+            !lq_str_equal(retry, "disabled"),
         .messages = limit_of(facts, "x-max-length"),
         .bytes = limit_of(facts, "x-max-length-bytes"),
         .ttl_millis = limit_of(facts, "x-message-ttl"),

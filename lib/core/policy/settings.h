@@ -69,6 +69,7 @@ struct lq_queue_limits {
     bool counts_headers;  /* towards `bytes`, besides the bodies */
     bool at_least_once;   /* holds dead letters until their target takes them */
     bool delays_requeues; /* by delayed retry, even after a basic.nack */
+    bool has_delayed_retry; /* of any type */
     uint64_t messages;
     uint64_t bytes;
     uint64_t ttl_millis;

@@ -140,6 +140,16 @@ static enum lq_status check_complete(const struct lq_look *look,
     if (!look->incomplete || look->browse.enough) {
         return LQ_OK;
     }
+    if (look->delayed > 0) {
+        (void)lq_error(
+            diags, NULL,
+            "the export has %s, and lacks %s of queue '%s': run it "
+            "again when they are due",
+            lq_counted(diags->arena, lq_look_count(look), "message"),
+            lq_counted(diags->arena, look->delayed, "delayed message"),
+            look->queue.name);
+        return LQ_REFUSED;
+    }
     (void)lq_error(diags, NULL,
                    "the export has %s, and may be incomplete: others hold "
                    "messages of queue '%s'; run it again when they are done",

@@ -415,6 +415,9 @@ static enum lq_status open_queue(struct lq_dlq_job *job)
     if (status == LQ_OK && was_empty && job->queue.stats.ready > 0) {
         status = lq_dlq_open(session, job->logical, &job->queue);
     }
+    if (status == LQ_OK && job->verb != LQ_VERB_RESTORE) {
+        status = lq_reading_find_delayed(session, &job->queue, &(uint64_t){0});
+    }
     job->report->waiting = (size_t)job->queue.stats.ready;
     return status;
 }

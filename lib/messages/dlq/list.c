@@ -124,6 +124,29 @@ static enum lq_status confirm_zeros(const struct lq_client *client,
     return lq_arena_status(arena, LQ_OK);
 }
 
+/* Tells of the messages that are in the total of a row, but in no column. */
+static void tell_of_held(const struct lq_client *client,
+                         const struct lq_array *rows)
+{
+    struct lq_arena *const arena = client->diags->arena;
+
+    for (size_t i = 0; i < rows->count; ++i) {
+        const struct lq_stock *const row = lq_array_at(rows, i);
+        const uint64_t shown =
+            row->ready.value + row->unacked.value + row->temporary;
+
+        if (lq_stock_is(row, "quorum") && row->total > shown) {
+            lq_hooks_notice(
+                client->hooks,
+                lq_format(arena,
+                          "queue '%s' also holds %s that no client can get "
+                          "yet, as for a future x-opt-delivery-time",
+                          lq_shown(arena, lq_stock_queue(row)),
+                          lq_counted(arena, row->total - shown, "message")));
+        }
+    }
+}
+
 /* Fills the rows from the management API, or else over AMQP. */
 static enum lq_status count(struct lq_client *client,
                             const struct lq_topology *plan,
@@ -136,6 +159,9 @@ static enum lq_status count(struct lq_client *client,
         status = lq_stock_manage(client, plan, rows);
         *source = lq_client_api_address(client);
         status = status == LQ_OK ? lq_check_broker(client) : status;
+        if (status == LQ_OK) {
+            tell_of_held(client, rows);
+        }
         return status == LQ_OK ? confirm_zeros(client, rows) : status;
     }
     status = lq_lazy_connect(&client->amqp);

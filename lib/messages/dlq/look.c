@@ -199,8 +199,13 @@ enum lq_status lq_look_at(struct lq_look *look)
     look->incomplete = false;
     status = open_queue(look, &busy);
     if (status == LQ_OK) {
+        status = lq_reading_find_delayed(&look->session, &look->queue,
+                                         &look->delayed);
+    }
+    if (status == LQ_OK) {
         status = look_at_first(look, busy);
         tell_of_others(look);
+        look->incomplete |= look->delayed > 0;
     }
     lq_arena_free(&look->scratch);
     return status;

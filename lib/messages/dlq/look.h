@@ -29,6 +29,7 @@ struct lq_look {
     struct lq_array results; /* struct look_result of each chosen letter */
     size_t examined;         /* messages that were tested against `select` */
     bool incomplete;         /* others held messages, which it could not see */
+    uint64_t delayed;        /* messages that the queue held back from it */
     size_t refused;          /* chosen ones that would be refused again */
 };
 

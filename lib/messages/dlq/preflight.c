@@ -604,7 +604,15 @@ static enum lq_status confirm_length(struct lq_dlq_job *job,
     }
     status = lq_depth_wait(&job->session, &depth, 1,
                            has_answered ? LQ_DEPTH_LED : LQ_DEPTH_DECIDED);
-    target->info.stats.ready = has_answered ? depth.ready : depth.total.value;
+    /* delayed messages count towards the limit, and only the totals have them
+     */
+    if (status == LQ_OK &&
+        lq_broker_does(job->session.version, LQ_DOES_DELIVERY_TIME)) {
+        status = lq_depth_wait(&job->session, &depth, 1, LQ_DEPTH_FRESH);
+        target->held = depth.held.value;
+    }
+    target->info.stats.ready =
+        has_answered ? depth.ready + target->held : depth.total.value;
     if (status == LQ_OK &&
         (has_answered ? depth.is_doubted : !depth.total.known)) {
         REFUSE(job, NULL,

@@ -158,3 +158,30 @@ enum lq_status lq_reading_find_holders(struct lq_session *session,
     *found = unacked.known ? unacked.value > 0 : *found;
     return status;
 }
+
+enum lq_status lq_reading_find_delayed(struct lq_session *session,
+                                       const struct lq_queue_info *queue,
+                                       uint64_t *count)
+{
+    struct lq_depth depth = lq_depth_of(queue->name);
+
+    *count = 0;
+    if (!session->surveyed || queue->rules.type != LQ_QUORUM ||
+        !lq_broker_does(session->version, LQ_DOES_DELIVERY_TIME)) {
+        return LQ_OK;
+    }
+    enum lq_status status = lq_depth_read(session, &depth, 1);
+
+    if (status == LQ_OK && depth.held.value > 0) {
+        status = lq_depth_wait(session, &depth, 1, LQ_DEPTH_FRESH);
+    }
+    if (status == LQ_OK && depth.held.value > 0) {
+        *count = depth.held.value;
+        lq_warning(session->diags, NULL,
+                   "queue '%s' holds %s that no client can get yet, as for a "
+                   "future x-opt-delivery-time: only the others are read",
+                   queue->name,
+                   lq_counted(session->diags->arena, *count, "message"));
+    }
+    return status;
+}

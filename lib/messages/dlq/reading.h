@@ -35,4 +35,12 @@ enum lq_status lq_reading_find_holders(struct lq_session *session,
                                        const struct lq_holders *signs,
                                        bool *found) LQ_CHECK;
 
+/*
+ * Counts the messages that a quorum queue holds back from every reader, and
+ * warns of them. Those of the last seconds may be missed.
+ */
+enum lq_status lq_reading_find_delayed(struct lq_session *session,
+                                       const struct lq_queue_info *queue,
+                                       uint64_t *count) LQ_CHECK;
+
 #endif

@@ -2,12 +2,14 @@
 
 #include "broker/amqp/library.h"
 #include "core/base/buffer.h"
+#include "core/base/clock.h"
 #include "core/base/sha256.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "messages/dlq/access.h"
 #include "messages/dlq/queue.h"
 #include "messages/format/digest.h"
+#include "messages/transfer/delayed.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -541,6 +543,7 @@ enum lq_status lq_targets_add(struct lq_targets *targets,
     }
     target->body_bytes += letter->message.body.length;
     target->property_bytes += letter->message.properties.length;
+    target->delayed += lq_delivery_time(&letter->message) > lq_unix_millis();
     if (targets->planned) {
         *routed = true;
         return LQ_OK;

@@ -74,13 +74,13 @@ bool lq_throttle_has_room(struct lq_target_queue *target, uint64_t bytes,
            (fits || waited > throttle->retry_millis);
 }
 
-/* Estimates the bytes of the ready messages, which AMQP does not report. */
-static uint64_t ready_bytes(const struct lq_target_queue *target)
+/* Estimates the bytes of `ready` messages, which AMQP does not report. */
+static uint64_t ready_bytes(const struct lq_target_queue *target,
+                            uint64_t ready)
 {
     const struct lq_throttle *const throttle = &target->throttle;
     const struct lq_inflow *const inflow = &target->inflow;
     const struct lq_counted_queue *const sources = inflow->sources.items;
-    const uint64_t ready = inflow->own.ready.value;
     const uint64_t sent = lq_min(ready, throttle->sent.messages);
     uint64_t bytes = (ready - sent) * inflow->own.size.value +
                      lq_min(throttle->sent.bytes, sent * throttle->largest);
@@ -116,8 +116,14 @@ static enum lq_status recount(struct lq_session *session,
     throttle->has_sent = false;
     throttle->due = lq_inflow_due(inflow);
     if (inflow->own.ready.known) {
-        throttle->used =
-            (struct lq_amount){inflow->own.ready.value, ready_bytes(target)};
+        uint64_t used = inflow->own.ready.value + target->held;
+
+        /* no count has the delayed messages among those sent so far */
+        if (target->info.limits.quorum && target->info.limits.drops_head &&
+            lq_broker_does(session->version, LQ_DOES_DELIVERY_TIME)) {
+            used += lq_min(target->delayed, throttle->taken);
+        }
+        throttle->used = (struct lq_amount){used, ready_bytes(target, used)};
     }
     /* the messages have left, or the statistics include them by now */
     if (throttle->used.messages == 0 ||
@@ -200,6 +206,7 @@ enum lq_status lq_throttle_ask(struct lq_session *session,
         }
     }
     if (has_room) {
+        ++throttle->taken;
         ++throttle->used.messages;
         ++throttle->sent.messages;
         throttle->used.bytes += bytes;

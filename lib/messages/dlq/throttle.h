@@ -25,6 +25,7 @@ struct lq_throttle {
     struct lq_amount due;  /* at the last count */
     struct lq_amount sent; /* that the queue may hold, and statistics lack */
     uint64_t largest;      /* of `sent`, in bytes */
+    uint64_t taken;        /* messages that have got room in this run */
     uint64_t counted_at;
     uint64_t measured_at;
     uint64_t sent_at;

@@ -337,6 +337,7 @@ void lq_depth_update(struct lq_depth *depth,
     depth->ready = stats->ready;
     depth->consumers = stats->consumers;
     depth->unacked = totals->unacked;
+    depth->held_at = depth->held.value > 0 ? depth->held_at : now;
     depth->held = (struct lq_count){known && totals->unacked.known,
                                     excess(totals->messages.value, visible)};
     depth->total = (struct lq_count){

@@ -143,7 +143,7 @@ struct lq_depth {
     uint64_t ready; /* current, as is the next */
     uint64_t consumers;
     struct lq_count unacked;
-    struct lq_count held;  /* at-least-once dead letters, delayed retries */
+    struct lq_count held;  /* at-least-once dead letters, and delayed.h */
     struct lq_count total; /* every state; never less than `ready` */
     bool fresh; /* the counts are known and younger than lq_depth_of() */
     bool empty; /* proven: missing, or no message in any state */
@@ -157,6 +157,7 @@ struct lq_depth {
     uint64_t since;       /* of lq_depth_of() */
     uint64_t active_at;   /* last seen with ready messages, or unavailable */
     uint64_t occupied_at; /* last seen with a message in any state */
+    uint64_t held_at;     /* since when `held` has been above 0 */
     uint64_t doubted_at;  /* since when `is_doubted` has held */
     uint64_t read_at;     /* start of the last reading; 0: none */
     uint64_t sampled_at;  /* `totals` are no older */

@@ -10,6 +10,7 @@
 #include "messages/format/properties.h"
 #include "messages/transfer/browse.h"
 #include "messages/transfer/copy_marks.h"
+#include "messages/transfer/delayed.h"
 #include "messages/transfer/republish.h"
 
 #include <inttypes.h>
@@ -56,6 +57,7 @@ void lq_inspect_message(const struct lq_session *session,
 {
     const uint64_t ttl = lq_message_ttl(message, UINT64_MAX);
     const uint64_t bytes = message->body.length + message->properties.length;
+    const int64_t due_at = lq_delivery_time(message);
     struct lq_properties properties;
 
     ++inspection->messages;
@@ -72,6 +74,12 @@ void lq_inspect_message(const struct lq_session *session,
     inspection->expiring += ttl <= LQ_EXPIRY_HORIZON_MILLIS;
     inspection->with_ttl += ttl != UINT64_MAX;
     inspection->amqp10 += lq_is_amqp10(message);
+    if (due_at > 0) {
+        ++inspection->timed;
+        inspection->delayed += due_at > lq_unix_millis();
+        inspection->due_at =
+            (int64_t)lq_max((uint64_t)inspection->due_at, (uint64_t)due_at);
+    }
 }
 
 struct queue_inspection {

@@ -263,6 +263,46 @@ static enum lq_status check_polled(const struct lq_stage *stage)
     return status;
 }
 
+/*
+ * An unproven deletion trusts the count of ready messages, which lacks those
+ * with a future delivery time. Obstructed unless totals from now on show none.
+ */
+static enum lq_status check_undelayed(const struct lq_switch_run *run,
+                                      const struct lq_stage *stage)
+{
+    struct lq_session *const session = run->execution->session;
+    struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
+
+    for (size_t i = 0; i < stage->count; ++i) {
+        const struct lq_replaced *const item = stage->steps[i].replaced;
+        const struct lq_queue_run *const queue = lq_run_at(stage, i);
+        const struct lq_depth depth = lq_depth_of(stage->steps[i].name);
+
+        if (queue->only_ready && !queue->is_replaced &&
+            lq_may_get_delayed(run->execution, goes_back(run)
+                                                   ? &item->limits[LQ_ORIGINAL]
+                                                   : &item->former)) {
+            lq_array_add(&depths, &depth, session->diags->arena);
+        }
+    }
+    enum lq_status status = lq_arena_status(session->diags->arena, LQ_OK);
+
+    if (status == LQ_OK && depths.count > 0) {
+        status =
+            lq_depth_wait(session, depths.items, depths.count, LQ_DEPTH_FRESH);
+    }
+    for (size_t i = 0; i < depths.count && status == LQ_OK; ++i) {
+        const struct lq_depth *const depth = lq_array_at(&depths, i);
+
+        if (!depth->fresh || depth->held.value > 0) {
+            status = lq_session_busy(
+                session, "queue '%s' was not deleted: it has %s", depth->queue,
+                lq_depth_text(depth, session->diags->arena));
+        }
+    }
+    return status;
+}
+
 /* From now on, a client that declares one of the old queues may get 406. */
 static enum lq_status set_default_type(const struct lq_switch_run *run)
 {
@@ -281,6 +321,9 @@ static enum lq_status prepare(struct lq_switch_run *run,
     const struct lq_handover *const handover = run->handover;
     enum lq_status status = check_alarm(run);
 
+    if (status == LQ_OK) {
+        status = check_undelayed(run, stage);
+    }
     if (status == LQ_OK) {
         status = lq_closing_keys_write(stage, &attempt->consumers.closings,
                                        attempt->order == LQ_DELETE_THEN_CLOSE);

@@ -247,6 +247,8 @@ static enum lq_status read_backlog(struct lq_switch_run *run,
         }
         if (is_draining(queue)) {
             add_to_backlog(run, &all.steps[i], out);
+            status =
+                lq_check_delayed(run->execution, &all.steps[i], &queue->depth);
         } else {
             queue->idle_since = 0;
         }
