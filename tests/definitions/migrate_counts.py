@@ -1,5 +1,6 @@
 """Losses that a migration must find or avoid, side by side. Prints TAP."""
 
+import contextlib
 import json
 import os
 import re
@@ -153,6 +154,10 @@ def says_that_it_may_not_mark_a_rescue_file(test):
     test.fill(range(30))
     broker.api("PUT", f"permissions/{test.vhost.name}/{broker.setting('USER')}",
                {"configure": "^(?!.*lilyq-rescue-)", "write": ".*", "read": ".*"})
+    if broker.version() >= (4, 4):  # it closes the user's connections, some time later
+        with contextlib.suppress(pika.exceptions.ConnectionClosedByBroker):
+            test.vhost.channel.connection.sleep(broker.PATIENCE)
+        test.vhost.reconnect()
     result = migrate_with(test, definitions(queue("jobs", max_length=99)),
                           MOMENTS["first deletion"],
                           lambda: test.vhost.channel.queue_purge(TEMPORARY), status=5)
