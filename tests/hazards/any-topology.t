@@ -181,13 +181,13 @@ done
 declare_topology <<END
 exchange events fanout
 queue large queue-type=stream max-age=1s
-queue small queue-type=stream max-age=1s stream-max-segment-size-bytes=1000
+queue small queue-type=stream max-age=1s stream-max-segment-size-bytes=4096
 binding events - large
 binding events - small
 END
 is "$(findings)" LQ068:large 'lint finds the age limit with large segments'
 has_aged() {
-    messages publish events '' 2 1000 >/dev/null
+    messages publish events '' 2 4096 >/dev/null
     (($(messages first small) > 0))
 }
 wait_until 'the stream with small segments deletes old messages' has_aged

@@ -5,12 +5,15 @@
 # refuse such queues: the connection then ends, and one that has such a queue
 # does not even start (from 4.2).
 
+. "${BASH_SOURCE[0]%/*}/../broker/node.sh"
+setting=deprecated_features.permit.transient_nonexcl_queues
+# From 4.3, only Debian's build permits them by default.
+# shellcheck disable=SC2034 # read by node.sh
+[[ $(node_version) =~ ^(3|4\.[012])\. ]] || node_settings="$setting = true"
 unset BROKER_PORT # a node of its own, to be restarted
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
 accepted=LQ012
-
-setting=deprecated_features.permit.transient_nonexcl_queues
 
 is_warned() {
     local i
