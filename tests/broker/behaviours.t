@@ -46,6 +46,7 @@ while read -r name wanted; do
     TESTED) continue ;; # a fact about lilyq
     HIDES_BINDINGS_OF_DOWN_QUEUES) continue ;; # tests/cluster/hidden.py asks a cluster
     KHEPRI_UNBINDS_BY_KEY) continue ;; # tests/sync/khepri.t enables Khepri, and asks
+    LIMITS_LINK_SETTINGS) continue ;; # tests/definitions/violations.py has the plugins
     CONSUMER_TIMEOUT) found=$timeout ;;
     *) found=$(probe "$name") ;;
     esac

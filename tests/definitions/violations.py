@@ -221,6 +221,15 @@ def apply(kind, items, *options):
     return done
 
 
+def run_on(document, *arguments):
+    """Run a command on a document, in the empty vhost."""
+    with open("d.json", "w", encoding="utf-8") as file:
+        json.dump(document, file)
+    broker = "--url", f"{AMQP}/{EMPTY}", "--management-url", f"http://{API}"
+    command = [os.environ["LILYQ"], *arguments, *broker, "d.json"]
+    return subprocess.run(command, capture_output=True, text=True, check=False)
+
+
 def named(items, text):
     """Return the items at whose lines there are errors."""
     lines = {int(n) for n in re.findall(r"d\.json:(\d+): (?!warn|note|error: LQ)", text)}
@@ -277,6 +286,32 @@ def check_erlang(broker):
     )
 
 
+def check_upstreams():
+    """A whole file's upstream is refused exactly if the broker refuses it."""
+    wrong = []
+    for key, number in ("max-hops", 32767), ("max-hops", 32768), ("max-hops", -1), (
+            "reconnect-delay", 0), ("reconnect-delay", -1):
+        value = {"uri": AMQP, key: number}
+        try:
+            api("PUT", f"parameters/federation-upstream/{VHOST}/u", {"value": value})
+            status = 3  # of a dry run with changes
+        except ApiError:
+            status = 4
+        upstream = {"vhost": EMPTY, "component": "federation-upstream", "name": "u", "value": value}
+        done = run_on({"parameters": [upstream]}, "apply", "--whole-file", "--dry-run")
+        if done.returncode != status:
+            wrong.append([key, number, done.returncode, done.stderr])
+    check(not wrong, "apply refuses the upstreams that the broker refuses", wrong)
+
+
+def check_name_prefix():
+    """RabbitMQ 4.4 takes x-name-prefix, but does not store it."""
+    document = {"queues": [{"name": "named", "arguments": {"x-name-prefix": "p"}}]}
+    runs = [run_on(document, *command) for command in (["apply"], ["diff"])]
+    check(not any(done.returncode for done in runs), "a queue with x-name-prefix is in sync",
+          [done.stdout + done.stderr for done in runs])
+
+
 def main():
     broker = Broker()
     for kind, make in KINDS.items():
@@ -288,6 +323,8 @@ def main():
         check(not wrong["lint"], "lint names exactly the rest", wrong["lint"])
         check(not wrong["apply"], "so does apply, before it writes", wrong["apply"])
     check_erlang(broker)
+    check_upstreams()
+    check_name_prefix()
     sys.exit(tap.done())
 
 

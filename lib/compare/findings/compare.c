@@ -91,6 +91,10 @@ static void compare_table(const struct lq_differ *differ,
         const struct lq_live_argument *const value =
             lq_live_argument(actual, at->key);
 
+        /* it only names a server-named queue, and 4.4 does not store it */
+        if (!value && queue && lq_str_equal(at->key, "x-name-prefix")) {
+            continue;
+        }
         if (!value && queue && lq_str_equal(at->key, "x-queue-type")) {
             /* it still has a type */
             compare_text(differ, different, at->key, at->text, queue->type);

@@ -191,8 +191,30 @@ static void check_members(struct record_problems *problems, const char *of,
     }
 }
 
+/* The ranges of a shovel's or an upstream's numbers, on newer brokers. */
+static void check_link_settings(struct record_problems *problems,
+                                const char *component, const json_t *link,
+                                struct lq_version version)
+{
+    const json_int_t hops =
+        json_integer_value(json_object_get(link, "max-hops"));
+
+    if (!lq_broker_does(version, LQ_DOES_LIMITS_LINK_SETTINGS) ||
+        !lq_is_listed("shovel, federation-upstream, federation-upstream-set",
+                      component)) {
+        return;
+    }
+    if (json_integer_value(json_object_get(link, "reconnect-delay")) < 0) {
+        add(problems, "'reconnect-delay' must be at least 0");
+    }
+    if (hops < 0 || hops > INT16_MAX) {
+        add(problems, "'max-hops' must be from 0 to 32767");
+    }
+}
+
 static void check_parameter(struct record_problems *problems,
-                            const struct lq_record *record)
+                            const struct lq_record *record,
+                            struct lq_version version)
 {
     const char *const component = lq_record_text(record, "component");
     const json_t *const value = json_object_get(record->fields, "value");
@@ -203,9 +225,12 @@ static void check_parameter(struct record_problems *problems,
     if (!json_is_array(value) ||
         !lq_str_equal(component, "federation-upstream-set")) {
         check_members(problems, component, value);
+        check_link_settings(problems, component, value, version);
     }
     for (size_t i = 0; i < json_array_size(value); ++i) {
         check_members(problems, component, json_array_get(value, i));
+        check_link_settings(problems, component, json_array_get(value, i),
+                            version);
     }
     if (lq_str_equal(component, "shovel") && sources != 1) {
         add(problems,
@@ -285,7 +310,7 @@ const char *lq_record_refusal(const struct lq_record *record,
         add(&problems,
             "'password' must be plain text or, as a whole, ${env:NAME}");
     } else if (record->kind == LQ_RECORD_PARAMETER) {
-        check_parameter(&problems, record);
+        check_parameter(&problems, record, version);
     } else if (record->kind == LQ_RECORD_OPERATOR_POLICY) {
         check_policy(&problems, record, version);
     }
