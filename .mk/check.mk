@@ -150,7 +150,7 @@ check-lily: ## test with a real Lily consumer and publisher, which cargo builds
 	@tests/lib/localhost
 	.mk/packages $(LILY_PACKAGES)
 	tests/lily/build $(BUILD)
-	$(MAKE) -j$(JOBS) $(BUILD)/lilyq
+	$(MAKE) -j$(JOBS) STRICT=-Werror $(BUILD)/lilyq
 	@$(call run_tier,lily) -j 2 -s 1
 
 check-hooks: $(BUILD)/pre-commit/bin/pre-commit ## run the hooks with pre-commit from conda-forge
