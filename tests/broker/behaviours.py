@@ -381,6 +381,22 @@ def protects_users():
     return not ask(f"users/{VHOST}-{NAME}", {**body, "tags": ""})
 
 
+def permission_closes_connections():
+    user = f"{VHOST}-{NAME}"
+    permission = f"permissions/{VHOST}/{user}"
+    assert ask(f"users/{user}", {"password": "closed-secret", "tags": ""})
+    assert ask(permission, {"configure": "", "write": "", "read": ""})
+    other = pika.BlockingConnection(pika.URLParameters(URL.replace(LOGIN, f"{user}:closed-secret")))
+    other.channel()
+    assert ask(permission, {"configure": "", "write": "", "read": ".*"})
+    assert ask(f"users/{user}", method="DELETE")  # closes it on every version
+    try:
+        other.sleep(120)
+    except pika.exceptions.ConnectionClosedByBroker as error:
+        return "were changed" in error.reply_text
+    raise AssertionError("the connection of a deleted user stays open")
+
+
 def hashes_md5():
     return ask(f"users/{LOGIN.partition(':')[0]}")["hashing_algorithm"].endswith("md5")
 

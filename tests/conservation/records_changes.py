@@ -98,7 +98,7 @@ def change(name, edit, command="apply", safe=False, ends=()):
 def edit_harmless(site):
     site.find("vhosts", site.far).update(description="next")
     site.find("users", site.link).update(tags=["monitoring"], limits={"max-channels": 80})
-    site.file["permissions"][1].update(configure="^(?!none)")
+    site.file["permissions"][0].update(configure="^(?!none)")
     site.file["topic_permissions"][0].update(write="^b")
     site.find("global_parameters", site.far).update(value={"n": 2})
     site.value("limits").update({"max-queues": 40})
@@ -153,3 +153,5 @@ change("no shovel, link or login", lambda site: site.drop("in", "up", site.link)
 change("no federation policy", lambda site: site.drop("federate"), "prune", ends=["federated"])
 change("no federated exchange", drop_federated_exchange, "prune", ends=["federated"])
 change("no roomy operator policy", lambda site: site.drop("roomy"), "prune")
+change("the permission of the link and the shovel",
+       lambda site: site.file["permissions"][1].update(configure="^(?!none)"))

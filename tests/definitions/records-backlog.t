@@ -108,6 +108,17 @@ guarded "$used" '.parameters += [{vhost: "other", component: "federation-upstrea
 guarded 'restarts the shovel' '.parameters[2].value |= del(.["src-exchange", "src-exchange-key"])
     + {"src-queue": "idle"}'
 
+for access in '.permissions[0].configure = "^(?!none)"' \
+    '{queues, topic_permissions: [.permissions[0] | .exchange = "events"]}'; do
+    whole "$access" --dry-run
+    if at_least 4.3.9; then
+        like "$status $err" "^4 .*user 'link'.*disconnects the .*'of-exchange'.* $some" \
+            "a permission that closes a shovel's connection is guarded"
+    else
+        exits 3 "a permission that closes no connection may change"
+    fi
+done
+
 guarded "policy 'federate': the change restarts the $used" '.policies[0].priority = 1' --policies
 guarded "policy 'above': the change restarts the $used" \
     '.policies += [{vhost: "near", name: "above", pattern: "^ev", priority: 1,

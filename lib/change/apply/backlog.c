@@ -13,6 +13,7 @@
 struct uri_target {
     const char *vhost; /* "": the URI cannot be read */
     bool is_here;      /* known to be this broker; other hosts may be too */
+    const char *user;  /* NULL: a direct connection without one */
 };
 
 static const char *text_of(const json_t *object, const char *member)
@@ -40,12 +41,17 @@ static struct uri_target target_of(const struct lq_client *client,
     lq_diags_init(&ignored, arena);
     if (!uri || lq_url_parse(lq_strndup(arena, uri, strcspn(uri, "?")),
                              &ignored, &peer) != LQ_OK) {
-        return (struct uri_target){"", false};
+        return (struct uri_target){"", false, NULL};
+    }
+    if (peer.host && !peer.username) {
+        peer.username = "guest";
     }
     return (struct uri_target){
-        peer.vhost, !peer.host || (lq_str_equal_or_null(
-                                       peer.host, client->route.ways->host) &&
-                                   peer.port == client->route.ways->port)};
+        peer.vhost,
+        !peer.host ||
+            (lq_str_equal_or_null(peer.host, client->route.ways->host) &&
+             peer.port == client->route.ways->port),
+        peer.username};
 }
 
 /* The totals of a quorum queue are seconds old, so its 0 proves nothing. */
@@ -337,6 +343,50 @@ enum lq_status lq_record_backlogs(struct lq_backlogs *backlogs,
                    messages, arena, out);
     } else {
         status = add_auto_delete(backlogs, value, out);
+    }
+    return lq_arena_status(arena, status);
+}
+
+/* Whether an end of a shovel may log in by a permission. */
+static bool uses_permission(const struct lq_client *client,
+                            const struct lq_record *shovel, const char *member,
+                            const struct lq_record *permission)
+{
+    const struct uri_target end =
+        target_of(client, json_object_get(shovel->fields, "value"), member);
+
+    return lq_str_equal(end.vhost, permission->vhost) &&
+           lq_str_equal_or_null(end.user, text_of(permission->fields, "user"));
+}
+
+enum lq_status lq_permission_backlogs(struct lq_backlogs *backlogs,
+                                      const struct lq_records *live,
+                                      const struct lq_record *permission,
+                                      struct lq_array *out)
+{
+    const struct lq_client *const client = backlogs->client;
+    struct lq_arena *const arena = client->diags->arena;
+    enum lq_status status = LQ_OK;
+
+    lq_array_init(out, sizeof(struct lq_link_backlog *));
+    for (size_t i = 0; status == LQ_OK && i < live->items.count; ++i) {
+        const struct lq_record *const shovel = lq_record_at(live, i);
+        struct lq_array losses;
+
+        if (!lq_json_text_is(shovel->fields, "component", "shovel") ||
+            (!uses_permission(client, shovel, "src-uri", permission) &&
+             !uses_permission(client, shovel, "dest-uri", permission))) {
+            continue;
+        }
+        status = lq_record_backlogs(backlogs, shovel, &losses);
+        for (size_t k = 0; k < losses.count; ++k) {
+            struct lq_link_backlog *const loss = lq_array_pointer(&losses, k);
+
+            loss->shovel = shovel;
+            loss->verb = lq_format(arena, "disconnects the %s, and so restarts",
+                                   lq_record_label(shovel, arena));
+            lq_array_add(out, &loss, arena);
+        }
     }
     return lq_arena_status(arena, status);
 }

@@ -18,8 +18,9 @@ struct lq_link_backlog {
     const char *id;       /* of a link, within its vhost; else NULL */
     const char *verb;     /* what a write does to it: "restarts" or "starts" */
     const char *text;     /* "the link of ..., which deletes ...", printable */
-    struct lq_count messages; /* at most */
-    struct lq_count waiting;  /* for a link, even if it keeps its queue */
+    struct lq_count messages;       /* at most */
+    struct lq_count waiting;        /* for a link, even if it keeps its queue */
+    const struct lq_record *shovel; /* NULL: the record that is written */
     bool reported; /* an earlier write of the run has the same loss */
 };
 
@@ -43,6 +44,15 @@ enum lq_status lq_backlogs_read(struct lq_backlogs *backlogs) LQ_CHECK;
 enum lq_status lq_record_backlogs(struct lq_backlogs *backlogs,
                                   const struct lq_record *record,
                                   struct lq_array *out) LQ_CHECK;
+
+/*
+ * The same for the shovels of `live` that restart when the broker closes the
+ * connections of a permission's user. A link keeps its queue then.
+ */
+enum lq_status lq_permission_backlogs(struct lq_backlogs *backlogs,
+                                      const struct lq_records *live,
+                                      const struct lq_record *permission,
+                                      struct lq_array *out) LQ_CHECK;
 
 /*
  * Appends to `out` what a shovel would discard, if it publishes to an exchange

@@ -193,9 +193,14 @@ static void judge_record(struct lq_records_job *records,
 
     for (size_t i = 0; i < losses->count; ++i) {
         struct lq_link_backlog *const loss = lq_array_pointer(losses, i);
-        const char *const id =
-            loss->id ? loss->id : lq_format(arena, "%zu %s", i, record->id);
+        const char *id = loss->id;
 
+        /* several writes may restart a shovel, which loses its backlog once */
+        if (loss->shovel) {
+            id = lq_format(arena, "0 %s", loss->shovel->id);
+        } else if (!id) {
+            id = lq_format(arena, "%zu %s", i, record->id);
+        }
         if (!loss->reported &&
             !lq_drop_count(consent, loss->id ? loss->vhost : "", id,
                            loss->messages.value)) {
@@ -211,6 +216,34 @@ static void judge_record(struct lq_records_job *records,
     }
 }
 
+/* Judges the permissions of a vhost whose write closes connections. */
+static enum lq_status guard_permissions(struct lq_records_job *records,
+                                        struct lq_drop_consent *consent,
+                                        struct lq_backlogs *backlogs,
+                                        const struct lq_live *live)
+{
+    enum lq_status status = LQ_OK;
+
+    if (!lq_broker_does(lq_version_of(live->version),
+                        LQ_DOES_PERMISSION_CLOSES_CONNECTIONS)) {
+        return LQ_OK;
+    }
+    for (struct lq_record_step *step =
+             lq_map_get(&records->pending, live->vhost);
+         step && status == LQ_OK; step = step->next) {
+        const enum lq_record_kind kind = step->record->kind;
+        struct lq_array losses;
+
+        if (kind == LQ_RECORD_TOPIC_PERMISSION ||
+            (kind == LQ_RECORD_PERMISSION && step->actual)) {
+            status = lq_permission_backlogs(backlogs, records->live,
+                                            step->record, &losses);
+            judge_record(records, step, consent, &losses);
+        }
+    }
+    return status;
+}
+
 enum lq_status lq_parameter_guard(struct lq_records_job *records,
                                   struct lq_drop_consent *consent,
                                   struct lq_backlogs *backlogs,
@@ -219,7 +252,7 @@ enum lq_status lq_parameter_guard(struct lq_records_job *records,
 {
     struct lq_arena *const arena = records->diags->arena;
     struct lq_live after = {.arena = NULL};
-    enum lq_status status = LQ_OK;
+    enum lq_status status = guard_permissions(records, consent, backlogs, live);
 
     for (struct lq_record_step *step = lq_map_get(&records->pending, "");
          step && status == LQ_OK; step = step->next) {

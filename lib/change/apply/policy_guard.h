@@ -43,8 +43,8 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
                                struct lq_drop_consent *consent) LQ_CHECK;
 
 /*
- * The same for the upstreams and shovels that `records` would write in the
- * vhost of `live`, and for shovels into it once it has `plan`.
+ * The same for the permissions, upstreams and shovels that `records` would
+ * write in the vhost of `live`, and for shovels into it once it has `plan`.
  */
 enum lq_status lq_parameter_guard(struct lq_records_job *records,
                                   struct lq_drop_consent *consent,
