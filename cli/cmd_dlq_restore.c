@@ -26,8 +26,7 @@ static enum exit_code run_command(struct invocation *invocation)
         return command_refuse(
             invocation, "no journal given: use 'lilyq dlq restore JOURNAL'");
     }
-    --given->operand_count;
-    wanted.source = option_path(*given->operands++);
+    wanted.source = option_path(option_take_operand(given));
     invocation->watch.shows_problems = true;
     return acting_run(invocation, &restore, &wanted);
 }

@@ -153,6 +153,7 @@ const struct command cmd_mcp = {
     .examples = "  lilyq mcp --allow-writes --env production\n",
     .common = {"allow-writes", "state-dir", "url", "management-url"},
     .operands = OPERAND_FILES,
+    .traits = {.runs_commands = true},
     .options = {options, connection_options},
     .run = run_command,
 };

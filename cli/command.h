@@ -83,9 +83,9 @@ struct command_traits {
     enum target_use use; /* of its broker */
     /* It declares the plan, so it first shows lint's errors. */
     bool deploys;
-    bool only_adds; /* it deploys, but deletes and retires no queue */
-    /* It finds objects that the files lack, so skipped files matter to it. */
-    bool finds_leftovers;
+    bool only_adds;       /* it deploys, but deletes and retires no queue */
+    bool finds_leftovers; /* it finds objects that the files lack */
+    bool runs_commands;   /* on its files, and those commands need entries */
     bool finds_queues; /* without entries, it asks the broker for the queues */
     bool checks_names; /* it warns of names that look like mistakes */
     /* It needs no broker to check files, of any vhosts and owners. */

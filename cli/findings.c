@@ -116,8 +116,7 @@ bool findings_replace(const struct invocation *invocation,
 
     /* these warnings are LQ065 */
     if (shows_warnings && problem->line > 0 &&
-        (!is_entry_file(invocation, problem->file) ||
-         problem->kind == LILYQ_PROBLEM_ENTRY_NOT_READ)) {
+        !is_entry_file(invocation, problem->file)) {
         return true;
     }
     return !traits->lints && option_find(invocation->command, "ignore") &&

@@ -25,6 +25,8 @@
 #define DEFAULT_FILE "lilyq.ini"
 #define FRAMEWORK_FILE "lily.toml"
 #define DEFINITIONS_FILE "definitions.json"
+/* Among the files, it says that no other file is meant. */
+#define NO_OTHER_FILE "/dev/null"
 #define ENVIRONMENT_VARIABLE "LILYQ_ENV"
 
 /* From LILYQ_INPUT_INI on. */
@@ -124,9 +126,10 @@ static const char *framework_file(void)
 struct loading {
     size_t unreadable;        /* problems of files that cannot be read */
     size_t faults;            /* of streams: reported, but not in the run */
-    bool has_framework_file;  /* it is among the files */
     enum lilyq_status status; /* of the last file */
-    const char *skipped; /* lines for LILYQ_OPTION_SKIPPED_FILES, or NULL */
+    struct lq_array files;    /* const char *: the paths that were loaded */
+    const char *nearby;       /* lines for LILYQ_OPTION_NEARBY_FILES, or NULL */
+    bool needs_marker; /* naming `files` alone would not leave those out */
 };
 
 static void load_file(struct invocation *invocation, const char *path,
@@ -137,7 +140,8 @@ static void load_file(struct invocation *invocation, const char *path,
     const struct input_text input =
         read_input(invocation, path, LQ_ENTRIES_MAX_BYTES);
 
-    loading->has_framework_file |= lq_str_equal(path, framework_file());
+    loading->files.item_size = sizeof(path);
+    lq_array_add(&loading->files, &path, invocation->arena);
     if (invocation->arena->failed) {
         loading->status = LILYQ_NOMEM;
     } else if (input.fault) {
@@ -242,8 +246,7 @@ const char *input_queue(struct invocation *invocation, const char *does)
                        invocation->command->name, does);
         return NULL;
     }
-    --given->operand_count;
-    return *given->operands++;
+    return option_take_operand(given);
 }
 
 /* "3 problems in 2 files, nothing done" */
@@ -384,18 +387,11 @@ static void add_framework_file(struct invocation *invocation,
                                bool needs_entries, struct loading *loading)
 {
     if (loading->status != LILYQ_OK || !exists(DEFAULT_FILE) ||
-        !has_framework_file()) {
+        !has_framework_file() || input_has_entries(invocation)) {
         return;
     }
-    if (!input_has_entries(invocation)) {
-        if (needs_entries || framework_has_entries(invocation)) {
-            load_file(invocation, framework_file(), LILYQ_INPUT_TOML, loading);
-        }
-    } else if (needs_entries && framework_has_entries(invocation)) {
-        report_warning(invocation,
-                       "the entries of %s are not read, since " DEFAULT_FILE
-                       " has some: name one file or both",
-                       lq_shown(invocation->arena, framework_file()));
+    if (needs_entries || framework_has_entries(invocation)) {
+        load_file(invocation, framework_file(), LILYQ_INPUT_TOML, loading);
     }
 }
 
@@ -466,85 +462,23 @@ static void add_definitions_file(struct invocation *invocation,
 
     /* lint decides in input_default_to_definitions() */
     if (loading->status != LILYQ_OK || invocation->command->traits.lints ||
-        !can_take_definitions(invocation) ||
+        input_has_entries(invocation) || !can_take_definitions(invocation) ||
         !has_definitions(invocation, DEFINITIONS_FILE)) {
         return;
     }
-    if (input_has_entries(invocation)) {
-        report_warning(invocation, DEFINITIONS_FILE
-                       " is not read, since there are entries: name the files "
-                       "that are meant");
-    } else if (!earlier || has_definitions(invocation, earlier)) {
+    if (!earlier || has_definitions(invocation, earlier)) {
         load_file(invocation, DEFINITIONS_FILE, LILYQ_INPUT_AUTO, loading);
     }
 }
 
-/* Tells a run that finds leftovers of a file that it does not deploy. */
-static void skip_file(const struct invocation *invocation, const char *path,
-                      struct loading *loading)
+/* Tells a run that finds leftovers to keep the objects of a file. */
+static void keep_objects_of(const struct invocation *invocation,
+                            const char *path, struct loading *loading)
 {
     if (loading->status == LILYQ_OK &&
         invocation->command->traits.finds_leftovers) {
-        loading->skipped =
-            lq_joined(invocation->arena,
-                      loading->skipped ? loading->skipped : "", "\n", path);
         loading->status = lilyq_set_option_text(
-            invocation->run, LILYQ_OPTION_SKIPPED_FILES, loading->skipped);
-    }
-}
-
-/* The same for a lilyq.ini without entries, which may have further bindings. */
-static void skip_sections(const struct invocation *invocation, const char *ini,
-                          struct loading *loading)
-{
-    if (invocation->command->traits.finds_leftovers &&
-        !(contents_of(invocation, ini, LILYQ_INPUT_INI) & HAS_ENTRIES)) {
-        skip_file(invocation, ini, loading);
-    }
-}
-
-/*
- * Skips the current directory, but not its files that options name. They are
- * read anyway, and an export would take long to plan.
- */
-static void skip_directory(const struct invocation *invocation,
-                           struct loading *loading)
-{
-    const struct options *const given = &invocation->options;
-
-    skip_file(invocation, "./", loading);
-    for (size_t i = 0; i < given->count; ++i) {
-        if (given->values[i].row->kind != OPTION_INPUT_FILE) {
-            continue;
-        }
-        const char *const slash = strrchr(given->values[i].text, '/');
-        const char *const name = slash ? slash + 1 : given->values[i].text;
-
-        if (exists(name) && !is_unnamed(invocation, name)) {
-            skip_file(invocation, lq_format(invocation->arena, "!%s", name),
-                      loading);
-        }
-    }
-}
-
-/*
- * Skips the default files that are not loaded. Beside entries, any other file
- * here may have their further bindings.
- */
-static void name_skipped_files(const struct invocation *invocation,
-                               struct loading *loading)
-{
-    if (!loading->has_framework_file &&
-        is_unnamed(invocation, framework_file()) &&
-        input_lily_file(invocation)) {
-        skip_file(invocation, framework_file(), loading);
-    }
-    if (!definitions_file(invocation) &&
-        is_unnamed(invocation, DEFINITIONS_FILE)) {
-        skip_file(invocation, DEFINITIONS_FILE, loading);
-    }
-    if (input_has_entries(invocation)) {
-        skip_directory(invocation, loading);
+            invocation->run, LILYQ_OPTION_SKIPPED_FILES, path);
     }
 }
 
@@ -554,6 +488,12 @@ void input_default_to_definitions(struct invocation *invocation)
 
     if (given->operand_count > 0 ||
         !has_definitions(invocation, DEFINITIONS_FILE)) {
+        return;
+    }
+    /* beside entries, planning decides whether the file is part of them */
+    if ((contents_of(invocation, DEFAULT_FILE, LILYQ_INPUT_AUTO) &
+         HAS_ENTRIES) ||
+        framework_has_entries(invocation)) {
         return;
     }
     if (has_other_subject(invocation)) {
@@ -647,14 +587,15 @@ void input_tell_left_out(const struct invocation *invocation, const char *done)
     }
 }
 
-/* The path of the lilyq.ini in the directory of a file. */
-static const char *ini_beside(struct lq_arena *arena, const char *file)
+/* The path of the file `name` in the directory of `file`. */
+static const char *path_beside(struct lq_arena *arena, const char *file,
+                               const char *name)
 {
     const char *const slash =
         lq_named_descriptor(file) < 0 ? strrchr(file, '/') : NULL;
 
-    return lq_format(arena, "%.*s" DEFAULT_FILE,
-                     slash ? (int)(slash + 1 - file) : 0, file);
+    return lq_format(arena, "%.*s%s", slash ? (int)(slash + 1 - file) : 0, file,
+                     name);
 }
 
 /* Whether one of the lines of `paths` leads to the same file as `path`. */
@@ -676,33 +617,161 @@ static bool is_among(struct lq_arena *arena, const char *path,
     return false;
 }
 
-/* Warns of each lilyq.ini that goes with loaded TOML, and was not loaded. */
-static void warn_unread_settings(const struct invocation *invocation,
-                                 struct loading *loading)
+static void add_nearby_line(const struct invocation *invocation,
+                            const char *line, struct loading *loading)
+{
+    loading->nearby = lq_format(invocation->arena, "%s%s\n",
+                                loading->nearby ? loading->nearby : "", line);
+}
+
+/* Adds a file that exists, is not loaded, and is not named by an option. */
+static bool add_nearby(const struct invocation *invocation, const char *path,
+                       struct loading *loading)
+{
+    if (!is_unnamed(invocation, path) ||
+        is_among(invocation->arena, path, loading->nearby) ||
+        is_among(invocation->arena, path,
+                 info_text(invocation, LILYQ_INFO_ENTRY_FILES))) {
+        return false;
+    }
+    add_nearby_line(invocation, path, loading);
+    return true;
+}
+
+/* Adds the lilyq.ini that goes with each loaded TOML file. */
+static void add_settings_files(const struct invocation *invocation,
+                               struct loading *loading)
 {
     struct lq_arena *const arena = invocation->arena;
     const char *rest = info_text(invocation, LILYQ_INFO_LILY_FILES);
-    const char *known = info_text(invocation, LILYQ_INFO_ENTRY_FILES);
 
     while (rest && *rest) {
         const char *const file = lq_next_part(&rest, "\n", arena);
-        const char *ini = ini_beside(arena, file);
+        const char *ini = path_beside(arena, file, DEFAULT_FILE);
 
+        if (lq_str_equal(file, STDIN_NAME) || lq_is_stream(file)) {
+            continue;
+        }
         /* a run without operands reads this one with LILY_CONFIG_PATH */
         if (!exists(ini) && is_among(arena, file, framework_file())) {
             ini = DEFAULT_FILE;
         }
-        if (lq_str_equal(file, STDIN_NAME) || lq_is_stream(file) ||
-            !is_unnamed(invocation, ini) || is_among(arena, ini, known)) {
+        loading->needs_marker |= add_nearby(invocation, ini, loading);
+    }
+}
+
+/* For named files without a topology: adds the files that lilyq.ini is for. */
+static void add_topology_files(const struct invocation *invocation,
+                               struct loading *loading)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const char *rest = info_text(invocation, LILYQ_INFO_ENTRY_FILES);
+    const bool takes_definitions =
+        option_applies(invocation->command, from_vhost_options[0]) &&
+        !option_named(invocation, "against");
+
+    while (rest && *rest) {
+        const char *const file = lq_next_part(&rest, "\n", arena);
+        const char *toml = path_beside(arena, file, FRAMEWORK_FILE);
+
+        if (!lq_str_equal(file, path_beside(arena, file, DEFAULT_FILE))) {
             continue;
         }
-        report_warning(invocation,
-                       "%s is not read, so its settings do not apply to %s: "
-                       "name both files",
-                       lq_shown(arena, ini), lq_shown(arena, file));
-        known = lq_format(arena, "%s%s\n", known, ini);
-        skip_sections(invocation, ini, loading);
+        if (is_among(arena, file, DEFAULT_FILE)) {
+            toml = framework_file();
+        }
+        loading->needs_marker |= add_nearby(invocation, toml, loading);
+        if (takes_definitions) {
+            loading->needs_marker |=
+                add_nearby(invocation,
+                           path_beside(arena, file, DEFINITIONS_FILE), loading);
+        }
     }
+}
+
+/* For entries that were not named: adds the rest of the current directory. */
+static void add_directory(const struct invocation *invocation,
+                          struct loading *loading)
+{
+    const struct options *const given = &invocation->options;
+
+    (void)add_nearby(invocation, framework_file(), loading);
+    (void)add_nearby(invocation, DEFINITIONS_FILE, loading);
+    add_nearby_line(invocation, "./", loading);
+    for (size_t i = 0; i < given->count; ++i) {
+        if (given->values[i].row->kind != OPTION_INPUT_FILE) {
+            continue;
+        }
+        const char *const slash = strrchr(given->values[i].text, '/');
+        const char *const name = slash ? slash + 1 : given->values[i].text;
+
+        if (exists(name) && !is_unnamed(invocation, name)) {
+            add_nearby_line(invocation,
+                            lq_format(invocation->arena, "!%s", name), loading);
+        }
+    }
+}
+
+/*
+ * Tells the run which files may be missing from its input. Planning refuses
+ * those that are part of the topology.
+ */
+static void name_nearby_files(const struct invocation *invocation,
+                              bool needs_entries, struct loading *loading)
+{
+    const struct command_traits *const traits = &invocation->command->traits;
+    const bool is_named = invocation->options.operand_count > 0;
+    const bool has_entries = input_has_entries(invocation);
+    const bool has_topology = has_entries || definitions_file(invocation) ||
+                              lilyq_has_queue_list(invocation->run);
+
+    if (is_among(invocation->arena, NO_OTHER_FILE,
+                 info_text(invocation, LILYQ_INFO_ENTRY_FILES))) {
+        return;
+    }
+    add_settings_files(invocation, loading);
+    if ((needs_entries || traits->runs_commands) && !is_named && has_entries) {
+        add_directory(invocation, loading);
+    }
+    if (needs_entries && is_named && !has_topology &&
+        lilyq_error_count(invocation->run) == 0 && !traits->finds_queues) {
+        add_topology_files(invocation, loading);
+    }
+    if (lilyq_set_option_text(invocation->run, LILYQ_OPTION_NEARBY_FILES,
+                              loading->nearby) == LILYQ_NOMEM ||
+        invocation->arena->failed) {
+        loading->status = LILYQ_NOMEM;
+    }
+}
+
+/* Prints the commands with and without the files that planning has refused. */
+static void advise_on_unread_files(const struct invocation *invocation,
+                                   const struct loading *loading)
+{
+    struct lq_arena *const arena = invocation->arena;
+    const char *rest = info_text(invocation, LILYQ_INFO_UNREAD_FILES);
+    const char *const marker = NO_OTHER_FILE;
+    struct lq_array with = {.item_size = sizeof(const char *)};
+    struct lq_array without = with;
+
+    if (!rest) {
+        return;
+    }
+    for (size_t i = 0; i < loading->files.count; ++i) {
+        lq_array_add(&with, lq_array_at(&loading->files, i), arena);
+        lq_array_add(&without, lq_array_at(&loading->files, i), arena);
+    }
+    while (rest && *rest) {
+        const char *const path = lq_next_part(&rest, "\n", arena);
+
+        lq_array_add(&with, &path, arena);
+    }
+    if (loading->needs_marker) {
+        lq_array_add(&without, &marker, arena);
+    }
+    remedy_report_files(invocation, "to read all these files", &with);
+    remedy_report_files(
+        invocation, "or, to leave out on purpose what is not read", &without);
 }
 
 /* Loads the files that are named, or the default one, even if some are wrong.
@@ -722,7 +791,11 @@ static struct loading load_all(struct invocation *invocation,
         load_file(invocation, default_file(), input, &loading);
         add_framework_file(invocation, needs_entries, &loading);
         add_definitions_file(invocation, &loading);
-        name_skipped_files(invocation, &loading);
+        /* an export is no error, but may have been deployed with the entries */
+        if (!definitions_file(invocation) &&
+            is_unnamed(invocation, DEFINITIONS_FILE)) {
+            keep_objects_of(invocation, DEFINITIONS_FILE, &loading);
+        }
         return loading;
     }
     for (size_t i = 0;
@@ -731,7 +804,8 @@ static struct loading load_all(struct invocation *invocation,
     }
     if (input_environment(invocation)) {
         const char *const file = given->operands[0];
-        const char *const beside = ini_beside(invocation->arena, file);
+        const char *const beside =
+            path_beside(invocation->arena, file, DEFAULT_FILE);
         const char *const others =
             info_text(invocation, LILYQ_INFO_ENTRY_FILES);
 
@@ -741,7 +815,10 @@ static struct loading load_all(struct invocation *invocation,
          */
         if (loading.status == LILYQ_OK && !*others && exists(beside)) {
             load_file(invocation, beside, LILYQ_INPUT_BROKERS, &loading);
-            skip_sections(invocation, beside, &loading);
+            if (!(contents_of(invocation, beside, LILYQ_INPUT_INI) &
+                  HAS_ENTRIES)) {
+                keep_objects_of(invocation, beside, &loading);
+            }
         }
     }
     return loading;
@@ -777,6 +854,7 @@ static enum exit_code plan(struct invocation *invocation,
         return EXIT_DONE;
     }
     const enum exit_code code = close_problems(invocation, loading);
+    advise_on_unread_files(invocation, loading);
     if (!invocation->command->traits.checks_files) {
         remedy_report_owners(invocation);
     }
@@ -871,8 +949,7 @@ static void take_saved_plan(struct invocation *invocation)
         lilyq_is_saved_plan_text(invocation->run, file.text, file.length)) {
         invocation->saved_plan =
             lq_clone(invocation->arena, &file, sizeof(file));
-        ++given->operands;
-        --given->operand_count;
+        (void)option_take_operand(given);
     }
 }
 
@@ -915,7 +992,7 @@ static enum exit_code load_and_plan(struct invocation *invocation,
         return code;
     }
     loading = load_all(invocation, needs_entries);
-    warn_unread_settings(invocation, &loading);
+    name_nearby_files(invocation, needs_entries, &loading);
     code = definitions_prepare(invocation, needs_entries);
     if (code == EXIT_DONE) {
         code = owner_prepare(invocation);

@@ -29,7 +29,8 @@ extern const struct option_row option_dlq;
  * Loads the invocation's files, or else lilyq.ini, lily.toml or
  * definitions.json, into its run and plans them, and chooses the entries that
  * '--only' names. Calls options_pass(). Shows all problems and warnings, and if
- * it fails, a closing line.
+ * it fails, a closing line. A file of the topology that it does not load is an
+ * error.
  */
 enum exit_code input_plan(struct invocation *invocation);
 
@@ -156,8 +157,7 @@ enum exit_code input_outcome(struct invocation *invocation,
 
 /*
  * If no file is named and definitions.json is here, names it in place of the
- * default entries. Beside entries or a management URL, warns that it is left
- * out.
+ * default entries. Beside a management URL, warns that it is left out.
  */
 void input_default_to_definitions(struct invocation *invocation);
 

@@ -643,3 +643,10 @@ const char *option_named(const struct invocation *invocation, const char *name)
 {
     return option_text(invocation, option_find(invocation->command, name));
 }
+
+const char *option_take_operand(struct options *given)
+{
+    --given->operand_count;
+    given->taken = *given->operands++;
+    return given->taken;
+}

@@ -139,8 +139,13 @@ struct options {
     size_t count;
     char *const *operands;
     size_t operand_count;
+    /* the operand that option_take_operand() took, or NULL */
+    const char *taken;
     bool short_help; /* -h was given, rather than --help */
 };
+
+/* Takes the first operand, which must exist. The rest are then the files. */
+const char *option_take_operand(struct options *given);
 
 /*
  * Reads the options of the invocation's command from argv[1] on. Of an option

@@ -471,6 +471,25 @@ void remedy_report_owners(const struct invocation *invocation)
     }
 }
 
+void remedy_report_files(const struct invocation *invocation,
+                         const char *purpose, const struct lq_array *paths)
+{
+    const struct options *const given = &invocation->options;
+    const struct options files = {.operands = paths->items,
+                                  .operand_count = paths->count};
+    struct command_line line = begin(invocation, invocation->command->name);
+
+    for (size_t i = 0; i < given->count; ++i) {
+        /* the files now have different forms, which lilyq tells by itself */
+        if (given->values[i].row != &option_input) {
+            add_option(&line, &given->values[i]);
+        }
+    }
+    report_error(invocation, "%s",
+                 finish(&line, &files, given->taken ? given->taken : "",
+                        purpose, invocation->reporter.terminal));
+}
+
 void remedy_report_duplicates(const struct invocation *invocation)
 {
     const size_t count = info_count(invocation, LILYQ_INFO_DUPLICATE_COUNT);

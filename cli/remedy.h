@@ -54,6 +54,11 @@ void remedy_report_role(const struct invocation *invocation, const char *role,
  */
 void remedy_report_owners(const struct invocation *invocation);
 
+/* Prints `purpose`, and the user's command with `paths` (char *) as its files.
+ */
+void remedy_report_files(const struct invocation *invocation,
+                         const char *purpose, const struct lq_array *paths);
+
 /* The part of remedy_report() that even a quiet run which succeeds must tell.
  */
 void remedy_report_duplicates(const struct invocation *invocation);

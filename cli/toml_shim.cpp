@@ -54,6 +54,14 @@ json_ptr scalar_to_json(const toml::node &node)
                             node.source());
 }
 
+// A key as a part of a path. Quotes tell ["a.b"] from [a.b].
+std::string path_part(const toml::key &key)
+{
+    const std::string name = key.data();
+
+    return name.find('.') == std::string::npos ? name : '"' + name + '"';
+}
+
 // Converts a value, and reports its line and those of its parts.
 json_ptr to_json(const toml::node &node, const std::string &path,
                  const toml_callbacks &callbacks)
@@ -69,8 +77,10 @@ json_ptr to_json(const toml::node &node, const std::string &path,
         json_ptr object = own(json_object());
 
         for (auto &&[key, value] : *table) {
-            json_ptr member =
-                to_json(value, path + "." + key.data(), callbacks);
+            // the library finds the line of a key of an entry by its bare name
+            const std::string part =
+                path == "rabbitmq" ? path_part(key) : key.data();
+            json_ptr member = to_json(value, path + "." + part, callbacks);
 
             require_memory(
                 json_object_set(object.get(), key.data(), member.get()) == 0);
@@ -159,7 +169,7 @@ void report_values(const toml::table &root, const toml_callbacks &callbacks)
     }
     for (auto &&[key, value] : root) {
         if (json_object_get(document.get(), key.data()) == nullptr) {
-            report_places(value, key.data(), callbacks);
+            report_places(value, path_part(key), callbacks);
         }
     }
     require_memory(json_dump_callback(

@@ -64,7 +64,7 @@ enum lilyq_problem_kind {
        reports it if it is missing there. */
     LILYQ_PROBLEM_MUST_EXIST,
     LILYQ_PROBLEM_OTHER_QUEUE_TYPE, /* an argument of another type (LQ063) */
-    LILYQ_PROBLEM_ENTRY_NOT_READ,   /* it has a wrong header of TOML (LQ065) */
+    LILYQ_PROBLEM_ENTRY_NOT_READ,   /* it has a wrong header of TOML */
     LILYQ_PROBLEM_NAME_AS_WRITTEN,  /* notation is part of a name (LQ044) */
     LILYQ_PROBLEM_SUM_NOT_KNOWN,    /* why a capacity is null in the plan */
     LILYQ_PROBLEM_OLD_BROKER        /* its version is not supported */
@@ -286,6 +286,11 @@ enum lilyq_option {
      * conflict all the same. Without policy options, lilyq_diff() still finds a
      * former retention. Set it before lilyq_set_migrate_policies() */
     LILYQ_OPTION_DEFAULT_POLICIES,
+    /* text, for lilyq_plan(): lines with the paths of files that are not
+     * loaded. Each that is part of the loaded topology is an error; an export
+     * or another owner's file is not. Directories and "!PATH" are as for
+     * LILYQ_OPTION_SKIPPED_FILES. See LILYQ_INFO_UNREAD_FILES */
+    LILYQ_OPTION_NEARBY_FILES,
 };
 
 /*
@@ -451,6 +456,8 @@ enum lilyq_info {
      * it adds buckets for a queue with consumers. They are not in its drift.
      */
     LILYQ_INFO_POSTPONED_COUNT,
+    /* Text: a line for each refused file of LILYQ_OPTION_NEARBY_FILES. */
+    LILYQ_INFO_UNREAD_FILES,
 };
 
 /* A command of the program that ends drift. The run owns it. */
@@ -1706,8 +1713,8 @@ lilyq_prune(struct lilyq *run, const struct lilyq_connection *connection,
  * again: see LILYQ_INFO_DRIFT_COUNT. It changes the policies and records of
  * definitions files that differ; passwords need LILYQ_OPTION_UPDATE_PASSWORDS.
  * If any part would be refused, nothing is written. With `options->steps`, each
- * object must be as it was then, as planned, or on its way there; they also hold
- * their `against`. `options->queues` chooses for all parts. Returns as
+ * object must be as it was then, as planned, or on its way there; they also
+ * hold their `against`. `options->queues` chooses for all parts. Returns as
  * lilyq_migrate().
  */
 LILYQ_API enum lilyq_status

@@ -135,7 +135,9 @@ def environments(shop):
     write_definitions(reader)
     del reader.variables["LILYQ_URL"], reader.variables["LILYQ_MANAGEMENT_URL"]
     reader.write("lilyq.ini", brokers + ENTRY)
-    reader.follow("SEVERAL ENVIRONMENTS", (0, "orders.created"), IN_SYNC)
+    reader.follow("SEVERAL ENVIRONMENTS", IN_SYNC, part=slice(1, None))
+    reader.prepare("rm definitions.json")
+    reader.follow("SEVERAL ENVIRONMENTS", (0, "orders.created"), part=slice(1))
     heading = "Other bounds in staging"
     first, limits = ENTRY.split("retention", 1)
     entry = f"{first}{first.replace('orders.created', 'orders.paid')}[defaults]\nretention{limits}"

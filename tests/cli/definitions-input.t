@@ -216,7 +216,7 @@ for command in plan apply diff migrate 'sync --dry-run' 'prune --dry-run'; do
     read -ra words <<<"$command"
     [[ $command == plan ]] || words+=(--env live --management-url "http://$closed")
     run "$lilyq" "${words[@]}"
-    has "$err" 'warning: definitions.json is not read' "beside entries, $command says that it is left out"
+    like "$status $err" '^2 .*definitions.json: this file is not read' "beside entries, $command refuses to leave it out"
 done
 run "$lilyq" plan lilyq.ini
 hasnt "$err" definitions.json 'unless a file is named'

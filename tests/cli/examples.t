@@ -72,6 +72,7 @@ small_dlq='/dead_letter_max_messages/s/10000/100/'
 sed -e "1i $comment" -e "$small_dlq" readme.ini >accepted.ini
 passes "the guide's comment in INI" accepted.ini
 
+rm sections.ini
 shown lilyq-lily.7 '[[rabbitmq' >lily.toml
 shown lilyq-lily.7 manage_external >lilyq.ini
 passes 'the service of lilyq-lily(7)'

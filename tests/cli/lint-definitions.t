@@ -158,6 +158,6 @@ run "$lilyq" lint
 like "$status $err" '^2 .*definitions.json:1: ' 'beside settings too'
 "$lilyq" init >lilyq.ini
 run "$lilyq" lint
-like "$status $err" '^0 .*definitions.json is not checked' 'and beside entries it is named'
+like "$status $err" '^2 .*definitions.json: this file is not read' 'and beside entries it is an error'
 
 done_testing

@@ -49,7 +49,7 @@ for format in definitions kubernetes terraform; do
     like "$err$out" '^[{].*delivery-limit[\": ]+65535' 'without a version, their limit suits all'
     prints '' 'a file may turn them off' plain.ini 'policies = no' --fail-on error "${cluster[@]}"
     prints '' 'classic queues have none' classic.ini '' --fail-on error "${cluster[@]}"
-    run "$lilyq" plan -o "$format" "${cluster[@]}" bare.toml
+    run "$lilyq" plan -o "$format" "${cluster[@]}" bare.toml /dev/null
     like "$status $out" '^0 .*lilyq-at-least-once.*lilyq-dlq' "Lily's file alone has them"
 done
 format=json prints '' 'a plan that declares nothing has none' plain.ini ''

@@ -343,10 +343,64 @@ echo '{"exchanges": [], "queues": [], "bindings": [{"source": "amq.topic", "rout
 diff_in_named() {
     (cd named && "$lilyq" diff --definitions "$1" 2>&1)
 }
-has "$(diff_in_named ../routes.txt)" 'routes.json is not read' 'diff warns of a file that only binds'
+has "$(diff_in_named ../routes.txt)" 'routes.json: this file is not read' 'diff refuses to skip a file that only binds'
 for path in routes.json ./routes.json "$PWD/named/routes.json"; do
     hasnt "$(diff_in_named "$path")" 'is not read' 'but not if an option names the file'
 done
+
+# --- files that are not read -----------------------------------------------------
+
+cd named || bail_out 'no directory'
+printf '%s\n' '' '[bindings:mail]' 'exchange_name = amq.topic' 'routing_keys = b' >'my keys.ini'
+echo '{"exchanges": [], "queues": [{"name": "plain"}]}' >definitions.json
+for command in plan lint apply diff 'sync --yes' migrate 'prune --dry-run' 'dlq list' 'dlq show mail' \
+    'explain mail' policies permissions alerts rehearse 'mcp --state-dir state'; do
+    read -ra words <<<"$command"
+    run "$lilyq" "${words[@]}"
+    is "$status $(sed -n 's/: this file is not read.*//p' <<<"$err" | paste -sd ,)" \
+        '2 definitions.json,my keys.ini:2,routes.json' "$command names each file that it would skip"
+done
+run "$lilyq" plan -o definitions --fail-on never
+mapfile -t advice < <(sed -n 's/^lilyq: .*: lilyq //p' <<<"$err")
+eval "run \"\$lilyq\" ${advice[0]}"
+is "$status $(jq -c '[.bindings[] | select(.source == "amq.topic").routing_key] | sort' <<<"$out")" \
+    '0 ["a","b"]' 'the first advised command reads them all'
+eval "run \"\$lilyq\" ${advice[1]}"
+unlike "$status $out" '^[^0]|amq.topic|plain' 'the second leaves them out'
+"$lilyq" plan -q --fail-on never . >../saved.json
+run "$lilyq" apply ../saved.json
+has "$err" 'lilyq apply ../saved.json lilyq.ini definitions.json' 'the advice keeps a saved plan'
+run "$lilyq" lint -o github
+has "$out" '::error file=my keys.ini,line=2' 'a pipeline gets the place'
+
+# passes NAME: a run without operands accepts the directory.
+passes() {
+    run "$lilyq" plan --fail-on never
+    unlike "$status $err" '^[^0]|is not read' "$1"
+}
+
+"$lilyq" plan -q -o definitions --fail-on never . >../export.json
+rm 'my keys.ini' routes.json
+cp ../export.json definitions.json
+cp ../export.json ../saved.json .
+cp lilyq.ini old.ini
+passes 'an export, a saved plan and a copy are no error'
+: >definitions.json
+passes 'nor is a file that the shell has just emptied for the output'
+echo '{"definitions": {"queues": {"type": "array"}}}' >definitions.json
+printf '[tool]\nname = a\n' | tee tox.ini >lily.toml
+sed -i 's/= a/= "a"/' lily.toml
+passes "nor are other programs' files"
+sed 's/queue:mail/queue:ledger/' lilyq.ini >ledger.ini
+printf '%s\n' '[bindings:ledger]' 'exchange_name = amq.topic' 'routing_keys = b' >ledger-keys.ini
+passes "nor are the further bindings of another file's entries"
+printf '[broker]\nowner = shop\n' >>lilyq.ini
+echo '{"lilyq_owner": "billing", "exchanges": [], "queues": [{"name": "plain"}]}' >definitions.json
+passes "nor is another owner's file"
+printf '<<<<<<< HEAD\n{"queues": []}\n' >definitions.json
+run "$lilyq" plan
+like "$status $err" '^2 .*definitions.json: ' 'a damaged definitions.json is an error'
+cd .. || bail_out 'no directory'
 
 # --- lily.toml -----------------------------------------------------------------
 

@@ -46,7 +46,7 @@ exits 3 'and finds a change'
 sed s/café/other/ same.ini >lilyq.ini
 is "$("$lilyq" completion --list queues)" other 'lilyq.ini comes first'
 run "$lilyq" plan
-has "$err" 'entries of lily.toml are not read' 'and a warning says so'
+like "$status $err" '^2 .*lily.toml:5: this file is not read' 'but a run must name one file or both'
 printf '[broker:qa]\nvhost = qa\n' >lilyq.ini
 is "$("$lilyq" plan -q -o definitions --env qa | jq -r '.queues[0] | .vhost + .name')" qacafé \
     'a lilyq.ini without entries adds to lily.toml'
@@ -208,45 +208,47 @@ entry=$(sed '1,4d; s/caf.u00e9/other/; s/"k"/"other"/' clean.toml)
 warns 'a key of the inbox' "15: .*mean 'max_transaction_attempts'" "$entry" \
     '[rabbitmq.topology.queues.transactional_inbox]' 'mongodb.max_transaction_attempt = 1'
 warns renamed_from "3: .*--rename old=other" "${entry/exchange_name/renamed_from = \"old\"$'\n'exchange_name}"
-for header in rabbitmq.queues rabbitmq.consumer.queues rabitmq.topology.queues topology.queues; do
-    warns "an entry in [[$header]]" '1: warning: LQ065 this entry is not read' \
-        "${entry//rabbitmq.topology.queues/$header}"
+
+# --- entries under a wrong header ------------------------------------------------
+
+# misplaced NAME TEXT: TEXT, before a correct entry, is refused at line 1.
+misplaced() {
+    cat - clean.toml <<<"$2" >lily.toml
+    run "$lilyq" plan -q
+    like "$status $out$err" '^2 .*lily.toml:1: this entry is not read' "$1"
+}
+
+for header in rabbitmq.queues rabbitmq.consumer.queues rabitmq.topology.queues topology.queues \
+    queues queue rabbitmq.topology.queue RabbitMQ.Topology.Queues app.rabbitmq.topology.queues \
+    '"rabbitmq.topology.queues"' 'rabbitmq."topology.queues"' defaults.queues workers; do
+    misplaced "an entry in [[$header]] is refused" "${entry//rabbitmq.topology.queues/$header}"
     echo "${entry//rabbitmq.topology.queues/$header}" >lily.toml
     run "$lilyq" plan lily.toml same.ini
-    exits 2 'a file with only such entries is refused, also beside others'
+    exits 2 'so is a file with only such entries, also beside others'
 done
+keys=('name = "a"' 'exchange_name = "a"' 'routing_key = "a"' 'retention.main_max_bytes = 7')
+misplaced 'single brackets' "$(printf '%s\n' '[rabbitmq.queues]' "${keys[@]}")"
+misplaced 'a name in the header' "$(printf '%s\n' '[rabbitmq.queues.a]' "${keys[@]:1}")"
+misplaced 'no bounds' "$(printf '%s\n' '[[rabbitmq.queues]]' "${keys[@]::3}")"
+misplaced 'no header' "$(printf '%s\n' "${keys[@]}")"
+misplaced 'an inline array' "entries = [{$(IFS=, && echo "${keys[*]}")}]"
+for command in lint 'lint --ignore LQ065' apply diff 'sync --yes' migrate 'prune --dry-run' \
+    'dlq list' 'explain café' policies permissions alerts; do
+    read -ra start <<<"$command"
+    run "$lilyq" "${start[@]}"
+    like "$status $err" '^2 .*lily.toml:1: this entry is not read' "$command refuses it too"
+done
+run "$lilyq" diff --against lily.toml clean.toml
+exits 0 'an earlier file may have the mistake that the present one corrects'
+sed 's/rabbitmq.topology.//' clean.toml >own.toml
+run "$lilyq" plan -q own.toml
+same "$out_file" plan.json "a file that is not Lily's may have [[queues]]"
+rm own.toml
 
-# An entry that is not read counts as removed, so it fails plan and lint.
-sed '/^retry_[aj]/d; s/= 7$/= 9999999/' clean.toml >passing.toml
-echo '{"exchanges": [], "queues": [{"name": "plain"}]}' >plain.json
-printf '%s\n' '[exchange:events]' 'type = topic' '[bindings:café]' 'exchange_name = events' 'routing_keys = a' >sections.ini
-while read -r header others; do
-    echo "${entry//rabbitmq.topology.queues/$header}" | cat - passing.toml >lily.toml
-    read -ra files <<<"lily.toml $others"
-    for command in plan 'plan -q' lint; do
-        read -ra start <<<"$command"
-        run "$lilyq" "${start[@]}" "${files[@]}"
-        is "$status $(cat "$out_file" "$err_file" | grep -o '^lily.toml:.*entry is not read')" \
-            '3 lily.toml:1: warning: LQ065 this entry is not read' "$command fails once for [[$header]] $others"
-        run "$lilyq" "${start[@]}" "${files[@]}" --ignore LQ065
-        unlike "$status $err" '^[^0]|is not read' 'unless that is ignored'
-    done
-done <<'END'
-rabbitmq.queues
-rabbitmq.consumer.queues
-rabitmq.topology.queues
-topology.queues plain.json
-topology.queues sections.ini
-END
-run "$lilyq" plan --fail-on error lily.toml
-is "$status $(grep -c 'entry is not read' "$err_file")" '0 1' 'a plan that passes shows it once too'
-rm passing.toml plain.json sections.ini
-
-sed 's/rabbitmq.topology.//' clean.toml >lily.toml
-run "$lilyq" plan --fail-on never
-like "$status $err" '^0 .*toml:5: warning: Lily reads no entries' 'Lily has no [[queues]]'
 consumer "${login[@]}" 'pool_size = 32' 'tls.client_private_key = "/k"' '[logging]' 'owner = 1' \
-    '[custom]' {name,exchange_name,routing_key}' = "a"'
+    '[custom]' {name,exchange_name,routing_key}' = "a"' 'retention.days = 30' \
+    '[[audit.queues]]' {name,exchange_name,routing_key}' = "a"' \
+    '[queue_publisher]' {name,exchange_name,routing_key}' = "a"'
 run "$lilyq" plan
 hasnt "$err" Lily "Lily's keys and the application's tables get no warning"
 hasnt "$err" 'not read' 'and are not taken for entries'
@@ -296,15 +298,39 @@ has "$(LILY_CONFIG_PATH=api/lily.toml "$lilyq" init)" '[queue:' "a publisher's h
 
 # unread ARGUMENT...: the files of which plan says that they are not read.
 unread() {
-    "$lilyq" plan "$@" 2>&1 | sed -n 's/.*warning: \(.*\) is not read.*/\1/p'
+    "$lilyq" plan "$@" 2>&1 | sed -n 's/:[0-9]*: this file is not read.*//p'
 }
 
 cp lilyq.ini worker
 is "$(unread lily.toml)" lilyq.ini 'a lilyq.ini that is not read is named'
 is "$(unread worker/lily.toml)" worker/lilyq.ini 'also in another directory'
-is "$(LILY_CONFIG_PATH=worker/lily.toml unread)" worker/lilyq.ini 'and with LILY_CONFIG_PATH'
+is "$(cd api && LILY_CONFIG_PATH=../worker/lily.toml unread)" ../worker/lilyq.ini 'and with LILY_CONFIG_PATH'
+is "$(unread worker/lily.toml lilyq.ini)" '' 'another file may have [broker] in its place'
 is "$(unread; unread worker; unread lily.toml api/../lilyq.ini; unread - <lily.toml)" '' \
     'but not if it is read, or for standard input'
+
+# advised PURPOSE: the command that the last run printed for a purpose.
+advised() {
+    sed -n "s/^lilyq: .*$1.*: lilyq //p" <<<"$err"
+}
+
+mkdir "it's here"
+cp clean.toml "it's here/lily.toml"
+printf '%s\n' '[bindings:café]' 'exchange_name = amq.topic' 'routing_keys = order.*' >"it's here/lilyq.ini"
+for name in lily.toml lilyq.ini; do
+    run "$lilyq" plan -o tree --fail-on never "it's here/$name"
+    like "$status $err" '^2 .*this file is not read' "$name alone is refused"
+    both=$(advised 'read all') one=$(advised 'leave out')
+    eval "run \"\$lilyq\" $both"
+    like "$status $out" '^0 .*queue café: order\.\*' 'one advised command reads both files'
+    eval "run \"\$lilyq\" $one"
+    unlike "$out$err" 'order\.\*|is not read' 'the other leaves one out'
+done
+run "$lilyq" explain -i toml café "it's here/lily.toml"
+for command in "$(advised 'read all')" "$(advised 'leave out')"; do
+    eval "run \"\$lilyq\" $command"
+    exits 0 'the advice keeps the name of an entry'
+done
 rm lilyq.ini
 
 # --- variables of other programs -------------------------------------------------
@@ -327,6 +353,8 @@ printf '[broker]\nurl = amqp://localhost:6/six\n' >lilyq.ini
 chooses "localhost:6 vhost 'six'" '[broker] comes first' AMQP_URL=amqp://localhost:5/v
 
 # --- routes that Lily refuses -------------------------------------------------------
+
+rm lilyq.ini
 
 # shellcheck disable=SC2016 # these are variables of jq
 words='def bind(source; key; to): .bindings += [{source: source, routing_key: key, destination: to,

@@ -35,7 +35,7 @@ skips "'--only' skips queue 'a', policy 'cap'," --only b d.json
 write '.queues[0].argumnets = {}'
 skips "'argumnets' is ignored" d.json
 for name in one two; do queue "$name"; done >lilyq.ini
-cp base.json definitions.json
+"$lilyq" plan -q -o definitions --fail-on never --only two lilyq.ini >definitions.json
 skips 'definitions.json is not read'
 skips "'--only' skips entry 'two'," --only one lilyq.ini
 rm lilyq.ini definitions.json

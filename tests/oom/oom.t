@@ -121,8 +121,8 @@ for options in '-o json' '-o rabbitmqctl' '-o text' '--native-retry' \
     sweep "policies $options survive any failed allocation" '' \
         "$lilyq" policies --vhost "it's" $options small.json
 done
-printf '%s\n' "rabbitmq.consumer.connection_string = 'amqp://127.0.0.1/shop'" \
-    '[[queues]] # lilyq:ignore LQ044 meant' {name,exchange_name,routing_key}' = "#"' \
+printf '%s\n' "[rabbitmq.consumer]" "connection_string = 'amqp://127.0.0.1/shop'" \
+    '[[rabbitmq.topology.queues]] # lilyq:ignore LQ044 meant' {name,exchange_name,routing_key}' = "#"' \
     retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7000' \
     'retry_jitter_ratio = 0.12345678901234567' | iconv -f UTF-8 -t UTF-16 >small.toml
 sweep 'TOML in UTF-16 survives any failed allocation' '' \

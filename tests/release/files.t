@@ -36,7 +36,7 @@ for name in $(release_folders); do
 done
 
 if [[ ${TOML-} != no ]]; then
-    must plan "${ungated[@]}" -o definitions "$releases/432fd86/lily.toml"
+    must plan "${ungated[@]}" -o definitions "$releases/432fd86/lily.toml" /dev/null
     ok '432fd86: lily.toml gives the same definitions' \
         has_all_of "$releases/432fd86/toml-definitions.json" "$out_file"
 fi
@@ -202,6 +202,7 @@ check_selections() {
 for name in $(release_folders 44a0f29); do
     diag "the files of $name"
     cp -r "$releases/$name" "$tmp" && cd "$tmp/$name" || exit
+    rm -f lily.toml definitions.json # topologies of their own, which are planned above
     unreplayed='3 4 5 5' # the events that the interrupted replays had not confirmed
     [[ $name == @(44a0f29|432fd86) ]] || unreplayed='4 5 5'
     release_vhost

@@ -41,7 +41,7 @@ compact() {
     awk 'NR > 1 && $1 != last { print last } { last = $0 } END { print last }' "$1"
 }
 
-cp "$releases"/44a0f29/{*.ini,export.jsonl} "$releases/59e909c8/definitions.json" .
+cp "$releases"/44a0f29/{*.ini,export.jsonl} .
 mkdir outputs
 echo '[queue:incomplete]' >invalid.ini
 
@@ -105,11 +105,13 @@ queue other | cat - migrate.ini >partly.ini
 observe partly apply --no-preflight partly.ini
 
 release_vhost
+cp "$releases/59e909c8/definitions.json" .
 observe defined-plan plan definitions.json
 observe defined-lint lint -o json --fail-on note definitions.json
 observe defined-missing diff -o json definitions.json
 observe defined-apply apply -o json definitions.json
 observe defined-no-drift diff -o json definitions.json
+rm definitions.json
 
 cp "$releases"/cdc40787/{whole.json,defined/{export,migrate,prune}.json} .
 release_broker

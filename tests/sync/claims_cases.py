@@ -141,43 +141,46 @@ def finds_that_the_list_cannot_be_written(test, lack):
     assert bool(keys_of(test, "audit")) == (lack != "configure")
 
 
-def spares_a_skipped_file(test, name, claim):
-    """The run still deletes what has left the file that it reads."""
+def refuses_to_skip_a_file(test, name, claim):
     test.file.write_text(ENTRIES)
     save(test, name, SKIPPED[name])
     test.lilyq.require("sync", "--yes", claim, "lilyq.ini", name)
-    test.file.write_text(JOBS_ENTRY)
+    before = test.vhost.topology()
     for command in ("sync", "--yes"), ("prune", "--expect", "0"), ("diff",):
-        test.lilyq.require(*command, claim)
-    assert keys_of(test, "mail") and "audit" not in queues(test)
+        assert name in test.run(JOBS_ENTRY, *command, claim, status=2).stderr
+    assert test.vhost.topology() == before
     if claim == "--owner=shop":
         test.lilyq.require("sync", "--yes", claim, "lilyq.ini")
         assert "mail" not in queues(test)
 
 
-def spares_what_a_skipped_file_may_have(test, state):
+def deploy_with_an_export(test, document):
+    """Deploy lilyq.ini and a definitions.json that looks like an export. Return that file."""
+    export = document | {"queues": [*document.get("queues", []), queue("former.dlq.v2")]}
     test.file.write_text(OWNER + JOBS_ENTRY)
-    save(test, "definitions.json", MAIL)
+    save(test, "definitions.json", export)
     test.lilyq.require("sync", "--yes", "lilyq.ini", "definitions.json")
+    return export
+
+
+def spares_what_a_skipped_file_may_have(test, state):
+    export = deploy_with_an_export(test, MAIL)
     before = test.vhost.topology(), listed(test)
     save(test, "definitions.json", {
-        "edited": json.dumps(MAIL).replace("sent", "posted"),
-        "renamed": {"queues": [{**queue("post"), "renamed_from": "mail"}]},
-        "empty": "",
-        "broken": "<<<<<<< HEAD\n" + json.dumps(MAIL)}[state])
+        "edited": json.dumps(export).replace("sent", "posted"),
+        "renamed": {"queues": [{**queue("post"), "renamed_from": "mail"}, export["queues"][-1]]},
+        "empty": ""}[state])
     text = said(test.lilyq.require("sync", "--yes"))
     assert "may belong to definitions.json" in text and "nothing to do" not in text, text
     assert (test.vhost.topology(), listed(test)) == before
 
 
 def renames_no_queue_that_a_skipped_file_binds(test):
-    test.file.write_text(OWNER + JOBS_ENTRY)
-    save(test, "definitions.json", {"bindings": [binding("amq.direct", "jobs", "in")]})
-    test.lilyq.require("sync", "--yes", "lilyq.ini", "definitions.json")
+    export = deploy_with_an_export(test, {"bindings": [binding("amq.direct", "jobs", "in")]})
     test.file.write_text(OWNER + entry("work", retry_attempts=2, renamed_from="jobs"))
     result = test.lilyq.run("sync", "--yes")
     assert result.status == 4 and "has the former name" in result.stderr, result
-    save(test, "definitions.json", {"bindings": [binding("amq.direct", "work", "in")]})
+    save(test, "definitions.json", export | {"bindings": [binding("amq.direct", "work", "in")]})
     test.lilyq.require("sync", "--yes", "lilyq.ini", "definitions.json")
     assert ("amq.direct", "in") in keys_of(test, "work")
 
@@ -189,7 +192,7 @@ def deletes_a_skipped_file_that_saved_steps_are_against(test):
     review = test.lilyq.run("sync", "-n", "-ojson", "--against", "lily.toml")
     assert review.status == 3, review
     save(test, "steps.json", review.stdout)
-    test.lilyq.require("sync", "--steps", "steps.json")
+    test.lilyq.require("sync", "--steps", "steps.json", "lilyq.ini")
     assert "mail" not in queues(test)
 
 
@@ -205,10 +208,10 @@ CASES = [
     (names_a_queue_whose_binding_stays_in_the_file,),
     (shows_the_owners,),
     *((finds_that_the_list_cannot_be_written, lack) for lack in ("configure", "write", "read")),
-    *((spares_a_skipped_file, name, claim) for name in SKIPPED
+    *((refuses_to_skip_a_file, name, claim) for name in SKIPPED
       for claim in ("--owner=shop", "--owns-vhost")),
     *((spares_what_a_skipped_file_may_have, state)
-      for state in ("edited", "renamed", "empty", "broken")),
+      for state in ("edited", "renamed", "empty")),
     (renames_no_queue_that_a_skipped_file_binds,),
     (deletes_a_skipped_file_that_saved_steps_are_against,),
 ]

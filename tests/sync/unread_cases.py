@@ -1,18 +1,20 @@
 """Runs of sync beside a file with further bindings that they do not read. Prints TAP."""
 
 import json
+import re
+import shlex
 import sys
 
 from harness import broker
 from harness.fixture import entry, run_cases
 from harness.migrations import binding
-from harness.program import DRIFT, REFUSED
 
 from owner_cases import keys_of, queues
 from sections_cases import (ALL_KEYS, OWN_KEY, OWNED, ROUTES, SUBSCRIBER, bindings, exchange,
                             exchanges, install, sections)
 from sync_cases import save
 
+INVALID = 2
 FILES = {"routes.json": json.dumps(ROUTES), "routes.ini": sections()}
 RENAMED = entry("tasks", routing_key="jobs", renamed_from="jobs")
 LILY_TOML = """[[rabbitmq.topology.queues]]
@@ -31,44 +33,44 @@ def install_directory(test, name):
     return test.vhost.topology()
 
 
-def file_keeps_its_bindings(test, name):
-    before = install_directory(test, name)
-    diff, synced = test.lilyq.require("diff"), test.lilyq.require("sync", "--yes")
-    assert test.vhost.topology() == before, synced
-    assert f"{name} has it, and is not read" in diff.stdout, diff.stdout
-    assert name in synced.stdout + synced.stderr, synced
+def advice(result):
+    """Return the arguments of the command that reads all files, and of the other one."""
+    return [shlex.split(line) for line in re.findall(r"(?m)^lilyq: .*: lilyq (.*)", result.stderr)]
 
 
-def edited_file_keeps_its_former_bindings(test, name, old, new):
+def skipped_file_stops_each_command(test, name):
     before = install_directory(test, name)
-    assert old in FILES[name]
-    save(test, name, FILES[name].replace(old, new))
-    synced = test.lilyq.require("sync", "--yes")
-    assert test.vhost.topology() == before, synced
+    for command in ("diff",), ("apply",), ("migrate",), ("prune", "--yes"), ("sync", "--yes"):
+        refused = test.run(OWNED + entry(), *command, status=INVALID)
+        assert re.search(rf"{name}(:\d+)?: this file is not read", refused.stderr), refused
+    assert test.vhost.topology() == before
+    with_file, without_file = advice(refused)
+    test.lilyq.require(*with_file)
+    assert test.vhost.topology() == before
+    test.lilyq.require(*without_file)
+    assert keys_of(test, "jobs") == OWN_KEY
 
 
 def file_with_the_former_name_stops_a_rename(test, name):
     before = install_directory(test, name)
-    refused = test.run(OWNED + RENAMED, "sync", "--yes", status=REFUSED)
-    assert f"{name} has the former name, and is not read" in refused.stderr, refused
+    test.run(OWNED + RENAMED, "sync", "--yes", status=INVALID)
     assert test.vhost.topology() == before
     save(test, name, FILES[name].replace("jobs", "tasks"))
     test.run(OWNED + RENAMED, "sync", "--yes", ".")
     assert keys_of(test, "tasks") == ALL_KEYS
 
 
-def file_keeps_the_queue_of_a_removed_entry(test, name):
+def file_stops_the_removal_of_its_entry(test, name):
     save(test, name, FILES[name])
     install(test, OWNED + entry() + entry("mail"), ".")
-    test.run(OWNED + entry("mail"), "sync", "--yes", status=DRIFT)
-    assert keys_of(test, "jobs") == ALL_KEYS - OWN_KEY
+    before = test.vhost.topology()
+    test.run(OWNED + entry("mail"), "sync", "--yes", status=INVALID)
+    assert test.vhost.topology() == before
 
 
-def file_that_was_not_deployed_stops_nothing(test, where):
-    route = binding("shop", "jobs", "audit") | {"vhost": "staging"}
-    if where == "this vhost":
-        route = binding("billing", "jobs", "paid")
-    save(test, "other.json", {"bindings": [route]})
+def file_of_other_entries_stops_nothing(test):
+    save(test, "ledger.ini", entry("ledger"))
+    save(test, "other.json", {"bindings": [binding("billing", "ledger", "paid")]})
     install(test, OWNED + entry() + entry("mail"))
     test.run(OWNED + RENAMED, "sync", "--yes")
     assert queues(test) == {"tasks", "tasks.dlq.v2"}
@@ -90,8 +92,13 @@ def lilyq_ini_keeps_its_bindings(test, settings):
     save(test, "lily.toml", LILY_TOML)
     install(test, sections() + OWNED * (settings == "with [broker]"), "--owner", "shop")
     before = test.vhost.topology()
-    synced = test.lilyq.require("sync", "--yes", "--owner", "shop", "lily.toml")
-    assert test.vhost.topology() == before, synced
+    refused = test.lilyq.run("sync", "--yes", "--owner", "shop", "lily.toml")
+    assert refused.status == INVALID, refused
+    with_file, without_file = advice(refused)
+    test.lilyq.require(*with_file)
+    assert test.vhost.topology() == before
+    test.lilyq.require(*without_file)
+    assert keys_of(test, "jobs") == OWN_KEY
 
 
 def environment_keeps_the_exchanges_of_its_file(test):
@@ -118,11 +125,9 @@ def earlier_definitions_must_be_named_or_rewritten(test):
 
 CASES = [
     *((case, name) for name in FILES for case in (
-        file_keeps_its_bindings, file_with_the_former_name_stops_a_rename,
-        file_keeps_the_queue_of_a_removed_entry)),
-    *((edited_file_keeps_its_former_bindings, name, "paid", "booked") for name in FILES),
-    (edited_file_keeps_its_former_bindings, "routes.ini", "type", "typ"),
-    *((file_that_was_not_deployed_stops_nothing, where) for where in ("this vhost", "staging")),
+        skipped_file_stops_each_command, file_with_the_former_name_stops_a_rename,
+        file_stops_the_removal_of_its_entry)),
+    (file_of_other_entries_stops_nothing,),
     *((copy_of_the_former_topology_keeps_nothing, name) for name in ("export.json", "old.ini")),
     *((lilyq_ini_keeps_its_bindings, settings) for settings in ("alone", "with [broker]")),
     (environment_keeps_the_exchanges_of_its_file,),

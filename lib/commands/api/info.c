@@ -178,6 +178,8 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
         return text(owner_name(run));
     case LILYQ_INFO_OWNER_FILES:
         return text(lq_buffer_text(&run->config.owner_files));
+    case LILYQ_INFO_UNREAD_FILES:
+        return text(run->unread_files);
     case LILYQ_INFO_KEPT_COUNT:
         return number(run->steps.command, run->steps.kept_count);
     case LILYQ_INFO_ADOPTED_COUNT:

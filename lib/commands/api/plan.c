@@ -81,6 +81,9 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
         .listed = whole,
         .owned = run->wanted.owner || lq_config_has_owners(&run->config),
         .records = whole};
+    run->unread_files = lq_skipped_refuse(
+        &run->wanted, lq_option_text(run, LILYQ_OPTION_NEARBY_FILES),
+        &run->diags);
     run->wanted.skipped = lq_skipped_read(
         &run->wanted, lq_option_text(run, LILYQ_OPTION_SKIPPED_FILES),
         &run->arena);

@@ -35,6 +35,7 @@ struct lilyq {
     enum lq_status outcome;          /* of the plan */
     struct lq_wanted wanted;         /* has no plan unless that went well */
     struct lq_diags chosen_warnings; /* from planning what is chosen */
+    const char *unread_files;        /* LILYQ_INFO_UNREAD_FILES */
     struct lq_apply_report report;
     struct lq_diff_document drift;
     struct lq_array commands;  /* struct lilyq_command */

@@ -119,7 +119,7 @@ static struct lq_lint_settings settings_of(const struct lint_input *input,
         .accepted = input->accepted,
         .sections = config->route_sections,
         .of_sections = input->of_sections,
-        .misplaced_entries = config->misplaced_entries};
+    };
 }
 
 /* The lq_shared_keys() that a broker with these differences would have after

@@ -2,7 +2,6 @@
 
 #include "core/base/text.h"
 #include "core/model/entry.h"
-#include "plan/entries/lily_keys.h"
 
 #include <string.h>
 
@@ -275,11 +274,6 @@ enum lq_status lq_lint(const struct lq_topology *topology,
 
         finding.order = run.findings.count;
         lq_array_add(&run.findings, &finding, arena);
-    }
-    for (size_t i = 0; i < settings->misplaced_entries.count; ++i) {
-        lq_lint_found_at(&run, LQ_LINT_FILE_WARNING,
-                         lq_array_at(&settings->misplaced_entries, i), "%s",
-                         LQ_ENTRY_NOT_READ);
     }
     lq_lint_ignores(&run);
     accept_findings(&run);

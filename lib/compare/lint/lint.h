@@ -182,7 +182,6 @@ struct lq_lint_settings {
     struct lq_array shared;
     struct lq_array sections;    /* struct lq_route_section, of the input */
     struct lq_array of_sections; /* the result of lq_section_findings() */
-    struct lq_array misplaced_entries; /* as in struct lq_config */
 };
 
 /* One thing that a rule found. */

@@ -130,6 +130,7 @@ static enum lq_status plan_entries(struct lq_earlier *earlier,
 
     lq_diags_init(&own, earlier->diags->arena);
     lq_config_init(&config);
+    config.is_earlier = true;
     config.toml_parser = earlier->wanted->config->toml_parser;
     config.environment = earlier->wanted->config->environment;
     enum lq_status status =

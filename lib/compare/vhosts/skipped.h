@@ -15,4 +15,12 @@ const struct lq_skipped_file *lq_skipped_read(const struct lq_wanted *wanted,
                                               const char *paths,
                                               struct lq_arena *arena);
 
+/*
+ * Reports an error for each file of `paths` that is part of the loaded
+ * topology: see LILYQ_OPTION_NEARBY_FILES. Returns lines with their paths, or
+ * NULL if there is none.
+ */
+const char *lq_skipped_refuse(const struct lq_wanted *wanted, const char *paths,
+                              struct lq_diags *diags);
+
 #endif

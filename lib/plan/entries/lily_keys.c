@@ -98,7 +98,6 @@ struct key_check {
     struct lq_diags *diags;
     struct lq_arena *arena;
     unsigned warnings;
-    struct lq_array *misplaced; /* as in lq_lily_check_keys() */
 };
 
 static const char *path_of(const struct key_check *check, const char *table,
@@ -344,73 +343,135 @@ static void check_top(struct key_check *check, const char *name)
                    name, advice));
 }
 
-/* Whether the table at a path has the keys of an entry, but is not read. */
-static bool is_misplaced_entry(const struct key_check *check, const char *path)
+/* Whether Lily reads the file, and not only lilyq. */
+static bool is_lily_file(const struct lq_toml_document *document)
 {
-    static const char *const keys[] = {"name", "exchange_name", "routing_key",
-                                       "retention"};
-    const struct lq_arena_mark mark = lq_arena_mark(check->arena);
-    size_t count = 0;
-
-    if (lq_has_prefix(path, ENTRIES_PATH) || lq_has_prefix(path, "queues[") ||
-        lq_has_prefix(path, "defaults")) {
-        return false;
-    }
-    for (size_t i = 0; i < LQ_COUNT_OF(keys); ++i) {
-        count += has_path(check, path_of(check, path, keys[i]));
-    }
-    /* a table about publishing may have the other three keys */
-    const bool is_of_queue = strstr(path, "queue") ||
-                             strstr(path, "topology") ||
-                             has_path(check, path_of(check, path, "retention"));
-    lq_arena_release(check->arena, &mark);
-    /* one of the keys may be misspelt too, or stand under another header */
-    return is_of_queue && count + 1 >= LQ_COUNT_OF(keys);
+    return json_object_get(document->values, "rabbitmq") ||
+           json_object_get(document->values, LQ_PUBLISHER_TABLE) ||
+           lq_ascii_has_suffix(document->file, "lily.toml");
 }
 
-static void check_misplaced(struct key_check *check, const char *path)
+/* Whether a path is that of an item of the array at the path `list`. */
+static bool is_item_of(const char *path, const char *list)
 {
-    if (is_misplaced_entry(check, path)) {
-        const char *const key = *path ? path : "name";
-        const struct lq_place place = place_of(check, key);
+    return lq_has_prefix(path, list) && path[strlen(list)] == '[' &&
+           !strchr(path + strlen(list), '.');
+}
 
-        if (warn(check, key, LQ_ENTRY_NOT_READ)) {
-            lq_diags_classify(check->diags, LILYQ_PROBLEM_ENTRY_NOT_READ, NULL);
+/* Whether a header has two of the three words of Lily's, or only one word. */
+static bool resembles_entry_header(const char *path, struct lq_arena *arena)
+{
+    static const char *const words[] = {"rabbitmq", "topology", "queues"};
+    const bool has_one_word = !strchr(path, '.');
+    size_t similar = 0;
+
+    while (path && *path) {
+        char buffer[LQ_SPELLING_SIZE];
+        const char *const word = lq_next_part(&path, ".[\"", arena);
+
+        similar += lq_suggest(lq_spelling_key(word, buffer), words,
+                              LQ_COUNT_OF(words)) != NULL;
+    }
+    return similar >= (has_one_word ? 1 : 2);
+}
+
+static bool has_key(const struct key_check *check, const char *table,
+                    const char *key)
+{
+    return has_path(check, path_of(check, table, key));
+}
+
+/* Whether a table has one of the bounds, whose names only Lily's entries use.
+ */
+static bool has_retention(const struct key_check *check, const char *table)
+{
+    for (enum lq_entry_field field = LQ_MAIN_MAX_MESSAGES;
+         field <= LQ_DEAD_LETTER_MAX_BYTES; ++field) {
+        if (has_key(check, table, lq_key_of(field)->name)) {
+            return true;
         }
-        lq_array_add(check->misplaced, &place, check->arena);
+    }
+    return false;
+}
+
+/* Whether the table at a path is an entry, and not the application's own. */
+static bool looks_like_entry(const struct key_check *check, const char *path)
+{
+    const bool has_name = has_key(check, path, "name");
+    const bool has_exchange = has_key(check, path, "exchange_name");
+    const bool has_routing_key = has_key(check, path, "routing_key");
+    const int count = has_name + has_exchange + has_routing_key;
+
+    /* one of the three may be misspelt too; check_top() covers [defaults] */
+    if (count < 2 || (!has_name && lq_has_prefix(path, "defaults"))) {
+        return false;
+    }
+    if (has_retention(check, path) ||
+        has_key(check, path, "topology_ownership")) {
+        return true;
+    }
+    /* a table about publishing may have these three keys too */
+    return count == 3 && resembles_entry_header(path, check->arena);
+}
+
+/* `path` is "" for the top of the file. */
+static void refuse_if_entry(const struct key_check *check, const char *path)
+{
+    const struct lq_arena_mark mark = lq_arena_mark(check->arena);
+    const bool is_entry = looks_like_entry(check, path);
+
+    lq_arena_release(check->arena, &mark);
+    if (!is_entry) {
+        return;
+    }
+    const char *const first_key =
+        has_path(check, "name") ? "name" : "exchange_name";
+    const struct lq_place place = place_of(check, *path ? path : first_key);
+
+    lq_error(check->diags, &place,
+             "this entry is not read: its header must be [[" ENTRIES_PATH "]]");
+    lq_diags_classify(check->diags, LILYQ_PROBLEM_ENTRY_NOT_READ, NULL);
+}
+
+void lq_lily_refuse_misplaced(const struct lq_toml_document *document,
+                              struct lq_diags *diags)
+{
+    const struct key_check check = {
+        .document = document, .diags = diags, .arena = diags->arena};
+    /* a file that is only lilyq's may have its entries where JSON has them */
+    const bool allows_top_queues = !is_lily_file(document);
+
+    refuse_if_entry(&check, "");
+    for (size_t i = 0; i < document->paths->count; ++i) {
+        const char *const path = lq_array_pointer(document->paths, i);
+
+        if (!is_item_of(path, ENTRIES_PATH) &&
+            !(allows_top_queues && is_item_of(path, "queues"))) {
+            refuse_if_entry(&check, path);
+        }
     }
 }
 
 void lq_lily_check_keys(const struct lq_toml_document *document,
-                        struct lq_diags *diags, struct lq_array *misplaced)
+                        struct lq_diags *diags)
 {
-    struct key_check check = {.document = document,
-                              .diags = diags,
-                              .arena = diags->arena,
-                              .misplaced = misplaced};
+    struct key_check check = {
+        .document = document, .diags = diags, .arena = diags->arena};
     json_t *const rabbitmq = json_object_get(document->values, "rabbitmq");
     json_t *const publisher =
         json_object_get(document->values, LQ_PUBLISHER_TABLE);
     const json_t *const cells = json_object_get(publisher, "cells");
     const json_t *const entries =
         json_object_get(json_object_get(rabbitmq, "topology"), "queues");
-    const bool has_top_queues = has_path(&check, "queues");
-    const bool is_lilys = rabbitmq || publisher ||
-                          lq_ascii_has_suffix(document->file, "lily.toml");
+    const bool is_about_queues =
+        is_lily_file(document) || has_path(&check, "queues");
 
-    check_misplaced(&check, "");
-    for (size_t i = 0; i < document->paths->count; ++i) {
+    for (size_t i = 0; is_about_queues && i < document->paths->count; ++i) {
         const char *const path = lq_array_pointer(document->paths, i);
 
-        check_misplaced(&check, path);
-        if ((is_lilys || has_top_queues) && !strpbrk(path, ".[")) {
+        if (!strpbrk(path, ".[")) {
             check_top(&check, path);
         }
-    }
-    if (is_lilys && has_top_queues) {
-        warn(&check, "queues",
-             "Lily reads no entries from 'queues': the header of an entry must "
-             "be [[" ENTRIES_PATH "]]");
     }
     check_table(&check, RABBITMQ, "rabbitmq", rabbitmq);
     check_table(&check, PUBLISHER, LQ_PUBLISHER_TABLE, publisher);

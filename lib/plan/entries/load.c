@@ -24,7 +24,6 @@ void lq_config_init(struct lq_config *config)
         .former_dlqs.item_size = sizeof(const char *),
         .definitions.item_size = sizeof(struct lq_json_source),
         .unclear_texts.item_size = sizeof(struct lq_diag),
-        .misplaced_entries.item_size = sizeof(struct lq_place),
         .remarks.item_size = sizeof(struct lq_remark),
         .files_without_entries.item_size = sizeof(const char *),
         .fallback_consumers.item_size = sizeof(struct lq_consumer_settings),

@@ -35,8 +35,9 @@ struct lq_config {
     struct lq_broker_settings *other_brokers;
     /* struct lq_diag: texts that a comment has made literal, perhaps wrongly */
     struct lq_array unclear_texts;
-    /* struct lq_place: entries of TOML that a wrong header leaves unread */
-    struct lq_array misplaced_entries;
+    /* It is an earlier version: a wrong header of TOML may be what the present
+     * one has corrected, and is no error. */
+    bool is_earlier;
     bool allows_owners;        /* the files may name different owners */
     const char *environment;   /* whose [defaults:NAME] count, or NULL */
     struct lq_array consumers; /* struct lq_consumer_settings, in input order */

@@ -235,13 +235,13 @@ static void load_values(const struct toml_reader *reader)
     const json_t *const publisher = json_object_get(values, LQ_PUBLISHER_TABLE);
     const struct lq_toml_document document = {reader->file, values,
                                               &reader->paths, &reader->lines};
-    const size_t misplaced = config->misplaced_entries.count;
 
-    lq_lily_check_keys(&document, diags, &config->misplaced_entries);
-    const bool hides_entries = config->misplaced_entries.count > misplaced;
+    lq_lily_check_keys(&document, diags);
+    if (!config->is_earlier) {
+        lq_lily_refuse_misplaced(&document, diags);
+    }
     /* if the run went on without this file, sync would delete its queues */
-    if ((hides_entries || is_emptied(reader)) && !has_list &&
-        diags->error_count == errors) {
+    if (is_emptied(reader) && !has_list && diags->error_count == errors) {
         lq_report_no_queues(reader->file, diags);
     }
     /* Lily's variables say nothing about a file such as Cargo.toml */
