@@ -179,6 +179,28 @@ def counts_what_the_new_queue_of_a_rename_holds(test):
     assert test.take("work") == [0, 1]
 
 
+def renames_only_into_room_that_delayed_messages_leave(test):
+    work = queue("work", queue_type="quorum", max_length=5)
+    run(test, definitions(queue("jobs", queue_type="classic"), work,
+                          bindings=CLASSIC["bindings"]), "apply")
+    test.fill(range(3))
+    send_timed(test, range(3, 7), HOUR, "", "work")
+    result = run(test, definitions(work), "migrate", "--rename", "jobs=work", status=4)
+    assert "would hold 7 messages" in result.stderr, result
+    assert test.take() == [0, 1, 2]
+
+
+def takes_no_delayed_message_for_a_dead_letter(test):
+    work = queue("work", queue_type="quorum", dead_letter_exchange="shop",
+                 dead_letter_routing_key="jobs")
+    run(test, definitions(queue("jobs", queue_type="classic"), work), "apply")
+    send_timed(test, range(3), HOUR, key="work")
+    await_total(test, "work", 3)
+    run(test, definitions(queue("jobs", queue_type="classic", max_length=2), work), "migrate",
+        "--expect", "1")  # any of them may have an expiration of its own
+    await_total(test, "work", 3)
+
+
 def refuses_an_entry_with_delayed_messages(test):
     test.run(entry(queue_type="quorum"), "apply")
     send_timed(test, range(3), HOUR)
@@ -241,6 +263,8 @@ if HAS_TIMES:
         (refuses_to_move_messages_to_a_queue_that_would_hold_them,),
         (leaves_a_late_message_in_its_classic_queue,),
         (counts_what_the_new_queue_of_a_rename_holds,),
+        (renames_only_into_room_that_delayed_messages_leave,),
+        (takes_no_delayed_message_for_a_dead_letter,),
         (refuses_an_entry_with_delayed_messages,),
         (deletes_no_queue_that_has_just_got_delayed_messages,),
         (tells_of_dead_letters_that_cannot_be_read,),

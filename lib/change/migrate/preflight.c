@@ -284,7 +284,8 @@ static enum lq_status check_writable(struct lq_session *session,
 
         if (queue->role != LQ_ROLE_RETRY && lq_can_probe(session, exchange) &&
             !lq_live_exchange(&session->live, exchange)) {
-            return lq_unless_refused(session, lq_probe_write(session, exchange));
+            return lq_unless_refused(session,
+                                     lq_probe_write(session, exchange));
         }
     }
     return LQ_OK;
@@ -495,8 +496,8 @@ static const char *live_advice(const struct lq_replaced *item)
     return ", or add '--live'";
 }
 
-static void take_depth(struct lq_session *session, const struct lq_flows *flows, struct lq_backlog *backlog,
-                       const struct lq_depth *depth)
+static void take_depth(struct lq_session *session, const struct lq_flows *flows,
+                       struct lq_backlog *backlog, const struct lq_depth *depth)
 {
     struct lq_arena *const arena = session->diags->arena;
     struct lq_live_queue *const queue = backlog->queue;
@@ -567,7 +568,21 @@ static const struct lq_replaced *emptied_by(const struct lq_flows *flows,
     return item;
 }
 
-/* Judges each queue to be emptied until its verdict in `results` is final. */
+/* Whether a count that is too low lets the run push messages out of a queue. */
+static bool may_push_out(const struct lq_flows *flows,
+                         const struct lq_backlog *backlog)
+{
+    const struct lq_queue_limits limits =
+        lq_limits_of_live(backlog->queue, &flows->migration->future);
+
+    return backlog->is_own && limits.drops_head &&
+           lq_min(limits.messages, limits.bytes) != LQ_UNLIMITED;
+}
+
+/*
+ * Judges each queue until its verdict in `results` is final. Delayed messages
+ * take room, and are no dead letters, also in a queue that is not emptied.
+ */
 static enum lq_status read_delayed(struct lq_session *session,
                                    const struct lq_flows *flows,
                                    const struct lq_depth *depths,
@@ -577,21 +592,26 @@ static enum lq_status read_delayed(struct lq_session *session,
     enum lq_status status = LQ_OK;
 
     for (size_t i = 0; i < flows->backlogs.count && status == LQ_OK; ++i) {
-        const struct lq_replaced *const item =
-            results[i].verdict == LQ_DELAYED_OPEN
-                ? emptied_by(flows, lq_array_pointer(&flows->backlogs, i))
-                : NULL;
-
-        if (!item) {
+        if (results[i].verdict != LQ_DELAYED_OPEN) {
             continue;
         }
+        const struct lq_backlog *const backlog =
+            lq_array_pointer(&flows->backlogs, i);
+        const struct lq_replaced *const item = emptied_by(flows, backlog);
+        const struct lq_queue_limits limits =
+            item
+                ? item->former
+                : lq_limits_of_live(backlog->queue, &flows->migration->present);
+
         status = lq_delayed_read(
             session,
             &(struct lq_delayed_query){.depth = &depths[i],
-                                       .limits = &item->former,
-                                       .drain_millis = flows->drain_millis},
+                                       .limits = &limits,
+                                       .drain_millis = flows->drain_millis,
+                                       .is_lenient = !item},
             &results[i]);
-        *is_open |= results[i].verdict == LQ_DELAYED_OPEN;
+        *is_open |= results[i].verdict == LQ_DELAYED_OPEN &&
+                    (item || may_push_out(flows, backlog));
     }
     return status;
 }
@@ -633,7 +653,9 @@ enum lq_status lq_preflight_count(struct lq_session *session,
             take_depth(session, flows, all[i], &depths[i]);
         }
         all[i]->delayed = lq_min(all[i]->held, delayed[i].messages);
-        (void)lq_delayed_refuse(session, depths[i].queue, &delayed[i]);
+        if (emptied_by(flows, all[i])) {
+            (void)lq_delayed_refuse(session, depths[i].queue, &delayed[i]);
+        }
     }
     return lq_unless_refused(session, status);
 }

@@ -154,7 +154,7 @@ enum lq_status lq_check_delayed(const struct lq_execution *execution,
                                            .limits = &limits,
                                            .drain_millis =
                                                execution->wait_millis,
-                                           .has_begun = true};
+                                           .is_lenient = true};
     const enum lq_status status =
         lq_delayed_read(execution->session, &query, &result);
 

@@ -85,8 +85,8 @@ enum lq_delayed_verdict lq_delayed_judge(const struct lq_delayed_query *query,
     const bool may_be_others =
         !limits->known || limits->at_least_once || limits->has_delayed_retry;
 
-    return query->has_begun && may_be_others ? LQ_DELAYED_PASS
-                                             : LQ_DELAYED_UNKNOWN;
+    return query->is_lenient && may_be_others ? LQ_DELAYED_PASS
+                                              : LQ_DELAYED_UNKNOWN;
 }
 
 enum lq_status lq_delayed_read(struct lq_session *session,

@@ -34,7 +34,7 @@ struct lq_delayed_query {
     const struct lq_depth *depth;
     const struct lq_queue_limits *limits;
     uint64_t drain_millis; /* as above */
-    bool has_begun;        /* a refusal would now cause a rollback */
+    bool is_lenient; /* a refusal would cause a rollback, or is not wanted */
 };
 
 enum lq_delayed_verdict {

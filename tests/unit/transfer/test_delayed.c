@@ -20,7 +20,7 @@ struct row {
     struct lq_held_stats stats;
     struct lq_queue_limits limits;
     uint64_t drain_millis;
-    bool has_begun;
+    bool is_lenient;
 };
 
 static enum lq_delayed_verdict verdict(struct row row)
@@ -37,7 +37,7 @@ static enum lq_delayed_verdict verdict(struct row row)
     row.limits.known = true;
     return lq_delayed_judge(&(struct lq_delayed_query){&depth, &row.limits,
                                                        row.drain_millis,
-                                                       row.has_begun},
+                                                       row.is_lenient},
                             &row.stats, lq_version_of(row.version));
 }
 
@@ -93,11 +93,11 @@ static void without_statistics_the_time_is_unknown(void **state)
 
     (void)state;
     assert_int_equal(verdict(row), LQ_DELAYED_UNKNOWN);
-    row.has_begun = true;
+    row.is_lenient = true;
     assert_int_equal(verdict(row), LQ_DELAYED_UNKNOWN);
     row.limits.at_least_once = true;
     assert_int_equal(verdict(row), LQ_DELAYED_PASS);
-    row.has_begun = false;
+    row.is_lenient = false;
     assert_int_equal(verdict(row), LQ_DELAYED_UNKNOWN);
     row.drain_millis = HOUR;
     assert_int_equal(verdict(row), LQ_DELAYED_PASS);
