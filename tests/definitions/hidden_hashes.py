@@ -1,17 +1,16 @@
 """An HTTP relay that lists users as RabbitMQ 4.4 does: without their hashes.
 
-    hidden_hashes.py PORT
-
-Prints its own port, and appends each request to the file `requests`. The word
+It prints its port, and appends each request to the file `requests`. The word
 in the file `definitions` says what becomes of the broker's definitions: whole,
 denied, failing, cut, no-users, no-hashes or empty-hashes.
 """
 
-import http.client
+import base64
 import http.server
 import json
 import pathlib
-import sys
+
+from harness import broker
 
 
 def hide_hashes(listed):
@@ -48,13 +47,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         sent = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        broker = http.client.HTTPConnection("127.0.0.1", int(sys.argv[1]))
-        broker.request(self.command, self.path, sent or None,
-                       {"Authorization": self.headers["Authorization"],
-                        "Content-Type": "application/json"})
-        answer = broker.getresponse()
-        status, body = answer.status, answer.read()
-        broker.close()
+        login = base64.b64decode(self.headers["Authorization"].removeprefix("Basic ")).decode()
+        status, body = broker.request(self.command, self.path.removeprefix("/api/"),
+                                      json.loads(sent or "null"), 1, login)
         if status == 200 and self.path.startswith("/api/users"):
             body = hide_hashes(json.loads(body))
         elif status == 200 and self.path == "/api/definitions":

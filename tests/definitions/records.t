@@ -262,7 +262,7 @@ is "$status $(api GET queues/half | jq -c 'map(.name | select(startswith("lilyq.
     '0 ["next","q"]' 'it replaces and deletes queues around a topic permission of its own user'
 
 # Since RabbitMQ 4.4, only the definitions have hashes.
-run_peer ../definitions/hidden_hashes.py "$BROKER_API_PORT"
+BROKER_API_PORT=$BROKER_API_PORT run_peer ../definitions/hidden_hashes.py
 managed=(--management-url "http://127.0.0.1:$peer_port")
 echo whole >definitions
 api PUT users/bare '{"password_hash": "", "tags": ""}'

@@ -61,7 +61,7 @@ def version():
     return tuple(int(part) for part in setting("VERSION").split(".")[:2])
 
 
-def _request(method, path, body, node, login):
+def request(method, path, body, node, login):
     """Send one request to the management API; return the status and the body of the answer."""
     headers = {"Authorization": f"Basic {base64.b64encode(login.encode()).decode()}",
                "Content-Type": "application/json"}
@@ -80,11 +80,11 @@ def api(method, path, body=None, node=1, login=None, expects_500=False):
     with that answer is repeated for some seconds, unless the caller expects it.
     """
     login = login or f"{setting('USER')}:{setting('PASSWORD')}"
-    status, text = _request(method, path, body, node, login)
+    status, text = request(method, path, body, node, login)
     deadline = time.monotonic() + STATISTICS_GAP
     while status == 500 and method == "GET" and not expects_500 and time.monotonic() < deadline:
         time.sleep(0.2)
-        status, text = _request(method, path, body, node, login)
+        status, text = request(method, path, body, node, login)
     if status >= 400:
         raise ApiError(f"{method} {path}: {status} {text!r}")
     return json.loads(text) if text else None
