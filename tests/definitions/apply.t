@@ -45,9 +45,9 @@ fi
 
 pika 'channel.queue_declare("other", durable=True, arguments={"x-queue-type": "quorum", "a\0b": 1})
 channel.queue_declare("log", durable=True, arguments={
-    "x-queue-type": "stream", "x-stream-max-segment-size-bytes": 10})
+    "x-queue-type": "stream", "x-stream-max-segment-size-bytes": 4096})
 for queue in ["full", "other", "log"] * 5:
-    channel.basic_publish("", queue, "ten bytes.")'
+    channel.basic_publish("", queue, "x" * 4096 if queue == "log" else "ten bytes.")'
 apply base.json "${managed[@]}"
 exits 0 "a NUL in a neighbour's argument key does not stop apply"
 

@@ -114,8 +114,8 @@ sync_with_stale_report() {
 
 # the retention of a stream
 deploy '.queues += [{name: "log", arguments: {"x-queue-type": "stream"}},
-    {name: "cut", arguments: {"x-queue-type": "stream", "x-stream-max-segment-size-bytes": 10}}]'
-pika 'for queue in ["log", "cut"] * 5: channel.basic_publish("", queue, "ten bytes.")'
+    {name: "cut", arguments: {"x-queue-type": "stream", "x-stream-max-segment-size-bytes": 4096}}]'
+pika 'for queue in ["log", "cut"] * 5: channel.basic_publish("", queue, "x" * 4096)'
 jq "$(policy week '^cut$' 0 '"max-age": "7D"')" before.json >d.json
 sync_with_stale_report cut d.json
 like "$status $err" '^4 .*whole segments' 'a report from before the messages proves no single segment'
