@@ -115,13 +115,31 @@ static size_t adopted_count(const struct lilyq *run)
     return run->steps.claims.counts[LQ_CLAIM_ADOPT];
 }
 
-static const struct lq_stock_list no_list;
+/* Of the last `dlq list`; an empty one if there was none. */
+static const struct lq_stock_list *last_list(const struct lilyq *run)
+{
+    static const struct lq_stock_list no_list;
+
+    return run->dlq.list ? run->dlq.list : &no_list;
+}
+
+static const char *definitions_vhost(const struct lilyq *run)
+{
+    const struct lq_topology *const plan = lq_session_plan(run);
+
+    return plan && !plan->listed ? plan->vhost : NULL;
+}
+
+static struct info_value defined_policy_count(const struct lilyq *run)
+{
+    const struct lq_topology *const plan = lq_session_plan(run);
+
+    return number(plan && plan->entries, plan ? plan->policy_count : 0);
+}
 
 static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
 {
-    const struct lq_topology *const plan = lq_session_plan(run);
     const struct lq_dlq_results *const dlq = &run->dlq;
-    const struct lq_stock_list *const list = dlq->list ? dlq->list : &no_list;
 
     switch (info) {
     case LILYQ_INFO_WARNING_COUNT:
@@ -137,9 +155,9 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_DEFINITIONS_FILE:
         return text(lq_wanted_file(&run->wanted));
     case LILYQ_INFO_DEFINITIONS_VHOST:
-        return text(plan && !plan->listed ? plan->vhost : NULL);
+        return text(definitions_vhost(run));
     case LILYQ_INFO_DEFINED_POLICY_COUNT:
-        return number(plan && plan->entries, plan ? plan->policy_count : 0);
+        return defined_policy_count(run);
     case LILYQ_INFO_VHOST_COUNT:
         return number(vhost_count(run) > 0, vhost_count(run));
     case LILYQ_INFO_SET_RECORD_COUNT:
@@ -203,11 +221,11 @@ static struct info_value info_of(const struct lilyq *run, enum lilyq_info info)
     case LILYQ_INFO_DUPLICATE_COUNT:
         return number(true, dlq->remedy.duplicates);
     case LILYQ_INFO_UNSCANNED_COUNT:
-        return number(dlq->list, list->unscanned);
+        return number(dlq->list, last_list(run)->unscanned);
     case LILYQ_INFO_INCOMPLETE_SCAN_COUNT:
-        return number(dlq->list, list->incomplete);
+        return number(dlq->list, last_list(run)->incomplete);
     case LILYQ_INFO_UNDATED_SCAN_COUNT:
-        return number(dlq->list, list->undated);
+        return number(dlq->list, last_list(run)->undated);
     case LILYQ_INFO_DESTINATIONS:
         return text(dlq->job.targets ? dlq->job.targets->summary : NULL);
     case LILYQ_INFO_NOT_RETURNED_COUNT:
