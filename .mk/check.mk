@@ -2,8 +2,8 @@
 # tests/table says which target runs a script, and on which versions of RabbitMQ.
 
 # Unit tests of base, model, v2, state, findings, lint, explain, format and
-# policy link only jansson, libcrypto, PCRE2 and zlib, but for those of its doors and what
-# needs them.
+# policy link only jansson, libcrypto, PCRE2, utf8proc and zlib, but for those of its doors
+# and what needs them.
 PURE_TESTS := $(wildcard tests/unit/base/test_*.c tests/unit/v2/test_*.c \
 	tests/unit/findings/test_*.c tests/unit/state/test_*.c \
 	tests/unit/lint/test_*.c tests/unit/explain/test_*.c tests/unit/format/test_*.c \

@@ -54,8 +54,7 @@ void remedy_report_role(const struct invocation *invocation, const char *role,
  */
 void remedy_report_owners(const struct invocation *invocation);
 
-/* Prints `purpose`, and the user's command with `paths` (char *) as its files.
- */
+/* Prints `purpose`, and the user's command with these files (char *). */
 void remedy_report_files(const struct invocation *invocation,
                          const char *purpose, const struct lq_array *paths);
 

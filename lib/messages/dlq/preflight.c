@@ -604,8 +604,7 @@ static enum lq_status confirm_length(struct lq_dlq_job *job,
     }
     status = lq_depth_wait(&job->session, &depth, 1,
                            has_answered ? LQ_DEPTH_LED : LQ_DEPTH_DECIDED);
-    /* delayed messages count towards the limit, and only the totals have them
-     */
+    /* delayed messages count towards the limit; only the totals have them */
     if (status == LQ_OK &&
         lq_broker_does(job->session.version, LQ_DOES_DELIVERY_TIME)) {
         status = lq_depth_wait(&job->session, &depth, 1, LQ_DEPTH_FRESH);

@@ -381,8 +381,7 @@ static bool has_key(const struct key_check *check, const char *table,
     return has_path(check, path_of(check, table, key));
 }
 
-/* Whether a table has one of the bounds, whose names only Lily's entries use.
- */
+/* Whether a table has a bound, whose name only Lily's entries use. */
 static bool has_retention(const struct key_check *check, const char *table)
 {
     for (enum lq_entry_field field = LQ_MAIN_MAX_MESSAGES;

@@ -24,8 +24,7 @@ struct lq_toml_document {
 void lq_lily_check_keys(const struct lq_toml_document *document,
                         struct lq_diags *diags);
 
-/* Adds an error for each table that is an entry, but not under Lily's header.
- */
+/* Adds an error for each entry that is not under Lily's header. */
 void lq_lily_refuse_misplaced(const struct lq_toml_document *document,
                               struct lq_diags *diags);
 
