@@ -10,6 +10,12 @@
 # Both are RabbitMQ's defaults. oslo.messaging and php-amqplib log in with AMQPLAIN.
 # shellcheck disable=SC2034 # for node.sh
 node_settings=$'collect_statistics_interval = 5000\nauth_mechanisms.3 = AMQPLAIN'
+# shellcheck source=tests/broker/node.sh
+. "${BASH_SOURCE[0]%/*}/../broker/node.sh"
+# Celery's workers declare transient queues. From 4.3 on, only Debian's builds permit those
+# by default.
+[[ $(node_version) == 3.* ]] ||
+    node_settings+=$'\ndeprecated_features.permit.transient_nonexcl_queues = true'
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
 
