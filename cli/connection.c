@@ -903,6 +903,9 @@ static enum exit_code note_unused(struct search *search)
     };
     enum exit_code code = EXIT_DONE;
 
+    if (search->invocation->arena->failed) {
+        return command_out_of_memory(search->invocation);
+    }
     for (size_t i = 0; code == EXIT_DONE && !search->choice.section_counts &&
                        i < LQ_COUNT_OF(keys);
          ++i) {
