@@ -101,6 +101,8 @@ application=amqp://$BROKER_USER:wrong@127.0.0.1:$other_port/$vhost
 export LILYQ_PASSWORD=$BROKER_PASSWORD
 printf '%s\n' '[broker]' "url = $url" >broker.ini
 AMQP_URL=$application run "$lilyq" apply broker.ini stray.ini
+like "$status $err" '^2 .*AMQP_URL contradicts the files' "a variable with the file's user stops a run"
+AMQP_URL=amqp://app:wrong@${application#*@} run "$lilyq" apply broker.ini stray.ini
 exits 0 "the file's broker outranks an application's"
 has "$(api GET "definitions/$vhost")" '"stray"' 'and gets the queue'
 AMQP_URL=$application run "$lilyq" apply stray.ini
