@@ -185,7 +185,10 @@ has "$err" "management API from broker.ini:3: [broker] 'management_url': $manage
 has "$err" 'permissions and the effects of other policies are not checked' \
     'and what it does not show'
 apply --dry-run -v --no-policies broker.ini
-exits 3 'it does not count for another URL'
+has "$err" 'management API from broker.ini:3' 'it counts for a --url of the same broker'
+sed -i "s|^url = .*|url = amqp://$bad_host|" broker.ini
+apply --dry-run -v --no-policies broker.ini
+exits 3 'it does not count for another broker'
 hasnt "$err" 'management API' 'which is looked at over AMQP'
 has "$err" 'AMQP shows no bindings or policies' 'and -v says what that does not show'
 
