@@ -7,8 +7,8 @@ import hashlib
 from harness import broker
 from harness.fixture import fixture, run_cases
 
-from owner_cases import (BOTH, JOBS, KINDS, LIST, add_part, deploy, lilyq, listed, offline, parts,
-                         queues, user, words)
+from owner_cases import (BOTH, JOBS, KINDS, LIST, add_part, deploy, lilyq, lines_of, listed,
+                         offline, parts, queues, user, words)
 from sync_cases import save
 
 ACCESS = {"configure": "", "write": "", "read": ".*"}
@@ -383,7 +383,11 @@ def writes_a_long_list_with_any_permission(test, team, configure):
     for count in 420, 419:
         bindings = [{**JOBS["bindings"][0], "routing_key": key} for key in keys[:count]]
         team.deploy(test, team.file(({**JOBS, "bindings": bindings}, other)))
-        assert len(parts(other, team.list)) == 2 and len(listed(other, team.list)) == count + 3
+        stored = [arguments for _, arguments in parts(other, team.list)]
+        assert len(stored) > 1 and all(sum(map(len, each.values())) < 16384 for each in stored)
+        # A former part that has stayed would repeat lines.
+        assert sum(lines_of(each).count("\n") for each in stored) == count + 3
+        assert len(listed(other, team.list)) == count + 3
 
 
 def gives_a_copy_no_claim(test, kind):
