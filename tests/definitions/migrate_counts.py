@@ -13,21 +13,11 @@ import pika
 import migrate_delayed
 from harness import broker, relay
 from harness.fixture import run_cases
-from harness.migrations import (BIND, DECLARE, DELETE, MOMENTS, TEMPORARY, Before, await_policy,
-                                binding, definitions, interrupt, policy, queue, run, steps_of,
+from harness.migrations import (BIND, DECLARE, DELETE, MOMENTS, TEMPORARY, await_policy, binding,
+                                definitions, interrupt, migrate_with, policy, queue, run, steps_of,
                                 transfer_exchange, type_of)
 
 PUBLISH = struct.pack(">HHH", 60, 40, 0)
-
-
-def migrate_with(test, document, request, action, *arguments, status):
-    """Run migrate, and disturb it at a request, given as its method, queue and more."""
-    start = request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:])
-    actions = [action]
-    with relay.Relay(broker.setting("PORT"), Before, start, actions) as proxy:
-        result = run(test, document, "migrate", *arguments, port=proxy.port, status=status)
-    assert not actions, result
-    return result
 
 
 def without_refusals(test):

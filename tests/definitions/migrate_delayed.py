@@ -8,10 +8,10 @@ import json
 import re
 import time
 
-from harness import broker, relay, worker
+from harness import broker, worker
 from harness.fixture import entry
-from harness.migrations import (BIND, MOMENTS, TEMPORARY, Before, await_policy, definitions, queue,
-                                run, send, type_of)
+from harness.migrations import (BIND, MOMENTS, TEMPORARY, await_policy, definitions, migrate_with,
+                                queue, run, send, type_of)
 
 HOUR = 3600
 HAS_TIMES = broker.version() >= (4, 4)
@@ -47,15 +47,6 @@ def await_total(test, name, total):
     test.vhost.await_totals(
         lambda found: any((each["name"], each.get("messages")) == (name, total) for each in found),
         f"queue {name} has {total} messages")
-
-
-def run_with(test, document, request, action, *arguments, status):
-    start = request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:])
-    actions = [action]
-    with relay.Relay(broker.setting("PORT"), Before, start, actions) as proxy:
-        result = run(test, document, "migrate", *arguments, port=proxy.port, status=status)
-    assert not actions, result
-    return result
 
 
 def assert_no_loss_is_claimed(test, result):
@@ -103,8 +94,8 @@ def rolls_back_for_messages_that_are_delayed_during_the_run(test):
     run(test, QUORUM, "apply")
     prepare_delay(test, HOUR)
     test.fill(range(2))
-    result = run_with(test, LIMITED, (BIND, TEMPORARY, "shop"),
-                      lambda: delay(test, [2, 3, 4], HOUR), status=5)
+    result = migrate_with(test, LIMITED, (BIND, TEMPORARY, "shop"),
+                          lambda: delay(test, [2, 3, 4], HOUR), status=5)
     assert "queue 'jobs' holds 3 delayed messages" in result.stderr, result
     assert_no_loss_is_claimed(test, result)
     test.assert_in_service()
@@ -118,9 +109,9 @@ def switches_no_queue_with_delayed_messages(test, arrive, *options):
             send_timed(test, range(3), HOUR)
             result = run(test, LIMITED, "migrate", "--live", *options, status=4)
         else:
-            result = run_with(test, LIMITED, (BIND, TEMPORARY, "shop"),
-                              lambda: send_timed(test, range(3), HOUR), "--live", *options,
-                              status=5)
+            result = migrate_with(test, LIMITED, (BIND, TEMPORARY, "shop"),
+                                  lambda: send_timed(test, range(3), HOUR), "--live", *options,
+                                  status=5)
     assert "queue 'jobs' holds 3 delayed messages" in result.stderr, result
     assert_no_loss_is_claimed(test, result)
     test.assert_in_service()
@@ -130,8 +121,8 @@ def switches_no_queue_with_delayed_messages(test, arrive, *options):
 def keeps_a_temporary_queue_that_holds_messages(test):
     run(test, CLASSIC, "apply")
     test.fill(range(2))
-    result = run_with(test, QUORUM, MOMENTS["first deletion"],
-                      lambda: send_timed(test, [2, 3, 4], 90), status=5)
+    result = migrate_with(test, QUORUM, MOMENTS["first deletion"],
+                          lambda: send_timed(test, [2, 3, 4], 90), status=5)
     assert f"queue '{TEMPORARY}' holds 3 delayed messages" in result.stderr, result
     assert_no_loss_is_claimed(test, result)
     assert test.take() == [0, 1]
@@ -160,8 +151,8 @@ def refuses_to_move_messages_to_a_queue_that_would_hold_them(test):
 def leaves_a_late_message_in_its_classic_queue(test):
     run(test, CLASSIC, "apply")
     test.fill(range(2))
-    result = run_with(test, QUORUM, (BIND, TEMPORARY, "shop"),
-                      lambda: send_timed(test, [2], HOUR), status=5)
+    result = migrate_with(test, QUORUM, (BIND, TEMPORARY, "shop"),
+                          lambda: send_timed(test, [2], HOUR), status=5)
     assert "queue 'jobs' has at least 1 message with a future" in result.stderr, result
     assert_no_loss_is_claimed(test, result)
     test.assert_in_service()

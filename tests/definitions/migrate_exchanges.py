@@ -8,10 +8,9 @@ import struct
 
 from harness import broker
 from harness.fixture import Relay, entry, run_cases
-from harness.migrations import (BIND, DELETE_EXCHANGE, binding, definitions, interrupt, policy,
-                                queue, run, send, type_of)
+from harness.migrations import (BIND, DELETE_EXCHANGE, binding, definitions, interrupt,
+                                migrate_with, policy, queue, run, send, type_of)
 
-from migrate_counts import migrate_with
 
 STOPPED = "--publishers-stopped"
 BACKUP = "lilyq.migrate.bindings." + hashlib.sha256(b"shop").hexdigest()[:16]

@@ -8,10 +8,10 @@ import pika
 from harness import broker
 from harness.fixture import Relay, entry, run_cases
 from harness.migrations import (BIND, DELETE, UNBIND, binding, bindings_of, definitions, interrupt,
-                                policy, queue, run, send, steps_of, type_of)
+                                migrate_with, policy, queue, run, send, steps_of, type_of)
 
 from migrate import bind_as_a_neighbour
-from migrate_counts import migrate_with, own_policies, restore, without_refusals
+from migrate_counts import own_policies, restore, without_refusals
 
 RENAME = ("--rename", "jobs=work")
 MOMENTS = {"bind": (BIND, "work", "shop"),

@@ -113,10 +113,23 @@ class Signal(relay.Link):
             process.kill()
 
 
+def start_of(request):
+    """Return the first bytes of a request, given as its method, queue and more."""
+    return request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:])
+
+
+def migrate_with(test, document, request, action, *arguments, status):
+    """Run migrate, and disturb it at a request, given as its method, queue and more."""
+    actions = [action]
+    with relay.Relay(broker.setting("PORT"), Before, start_of(request), actions) as proxy:
+        result = run(test, document, "migrate", *arguments, port=proxy.port, status=status)
+    assert not actions, result
+    return result
+
+
 def interrupt(test, document, number, request, *arguments):
     """Run migrate until it sends a request, given as its method, queue and more."""
-    start = request[0] + b"".join(bytes([len(name)]) + name.encode() for name in request[1:])
-    with relay.Relay(broker.setting("PORT"), Signal, test, [start, number]) as proxy:
+    with relay.Relay(broker.setting("PORT"), Signal, test, [start_of(request), number]) as proxy:
         return run(test, document, "migrate", *arguments, port=proxy.port,
                    status=-number if number == signal.SIGKILL else 5)
 
