@@ -145,9 +145,7 @@ static const struct effect_words drops[] = {
           KEEP_OFF_OR_REFUSE)};
 
 static const struct key keys[] = {
-    {"message-ttl",
-     is_foreign,
-     ALWAYS,
+    {"message-ttl", is_foreign, ALWAYS,
      {WORDS("messages that wait longer are dead-lettered unhandled, and a "
             "classic queue deletes those that the DLQ has no room for",
             KEEP_OFF_OR_PLAN),
@@ -155,9 +153,7 @@ static const struct key keys[] = {
             "deletes those that the main queue has no room for",
             KEEP_OFF),
       WORDS("the broker deletes dead letters that wait longer", KEEP_OFF)}},
-    {"expires",
-     NULL,
-     ALWAYS,
+    {"expires", NULL, ALWAYS,
      {WORDS("the broker deletes the queue with its messages once it has had no "
             "consumer for that long",
             KEEP_OFF),
@@ -173,9 +169,7 @@ static const struct key keys[] = {
      SAME("the queue is full sooner than planned", KEEP_OFF_OR_PLAN)},
     {"max-age", NULL, ALWAYS,
      SAME("the value in force is not as planned", KEEP_OFF)},
-    {"overflow",
-     is_other_overflow,
-     ALWAYS,
+    {"overflow", is_other_overflow, ALWAYS,
      {WORDS("a full queue drops its oldest messages, which become dead letters "
             "untried, instead of refusing new ones, and at-least-once "
             "dead-lettering is off",
@@ -192,9 +186,7 @@ static const struct key keys[] = {
           KEEP_OFF)},
     {"dead-letter-routing-key", is_key_in_use, NEVER,
      SAME("what leaves the DLQ does so with that key", KEEP_OFF)},
-    {"delivery-limit",
-     is_stricter_limit,
-     IN_DLQ,
+    {"delivery-limit", is_stricter_limit, IN_DLQ,
      {WORDS("a message that is requeued that often is dead-lettered, even if "
             "retries are left",
             KEEP_OFF_OR_RAISE),
@@ -238,8 +230,7 @@ static bool is_known(const char *key)
                "queue-leader-locator, "
                "queue-master-locator, queue-mode, queue-version, "
                "stream-filter-size-bytes, stream-max-segment-size-bytes, "
-               "target-group-size",
-               key);
+               "target-group-size", key);
 }
 
 static const struct effect_words *words_of(const struct lq_finding *finding)
