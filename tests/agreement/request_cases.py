@@ -155,8 +155,28 @@ def sources_of_dead_letters_are_counted(test):
     assert counted == {"q4", "near", "far", "keyless"}, paths
 
 
+def quorum_queues_are_listed_twice(test):
+    """One list has the statistics and limits, and the other the states and totals."""
+    test.file.write_text("".join(entry(name, queue_type="quorum") for name in NAMES[:2]))
+    test.lilyq.require("apply", "--policies", test.file)
+    sent = []
+
+    def lists_of_diff():
+        sent.clear()
+        with relay.Relay(broker.setting("API_PORT"), relay.Watch, sent.append) as api:
+            test.lilyq.ports["API_PORT"] = api.port
+            test.lilyq.require("diff", "--policies", test.file)
+        paths = re.findall(r"GET /api/(\S+) HTTP", b"".join(sent).decode())
+        return [path for path in paths if kind_of(path) == COUNT_LIST]
+
+    lists_of_diff()  # waits until the statistics have the limits of the policies
+    lists = lists_of_diff()
+    assert len(lists) == 2, lists
+
+
 if __name__ == "__main__":
     sys.exit(run_cases([(drift_costs_few_requests, form, tag)
                         for form in ("entries", "definitions")
                         for tag in ("administrator", "management")]
-                       + [(sources_of_dead_letters_are_counted,)]))
+                       + [(sources_of_dead_letters_are_counted,),
+                          (quorum_queues_are_listed_twice,)]))

@@ -44,6 +44,11 @@ static const struct question operator_policies = {
 static const struct question figures = {
     "queues", "?columns=name,vhost,messages,message_bytes,consumers",
     LQ_DOCUMENT_FIGURES};
+/* only in the statistics is the limit the one that the queue itself has */
+static const struct question figures_and_limits = {
+    "queues",
+    "?columns=name,vhost,messages,message_bytes,consumers,delivery_limit",
+    LQ_DOCUMENT_FIGURES};
 static const struct question winners = {
     "queues", "?disable_stats=true&columns=name,vhost,policy,operator_policy",
     LQ_DOCUMENT_FIGURES};
@@ -53,7 +58,10 @@ static const struct question winners_in_statistics = {
     LQ_DOCUMENT_FIGURES};
 /* with totals, the state is asked of each queue */
 static const struct question states = {
-    "queues", "?disable_stats=true&enable_queue_totals=true",
+    "queues",
+    "?disable_stats=true&enable_queue_totals=true"
+    "&columns=name,vhost,type,state,members,online,policy,operator_policy,"
+    "messages",
     LQ_DOCUMENT_FIGURES};
 /* the least that shows how many queues there are */
 static const struct question page = {
@@ -69,7 +77,7 @@ static const struct question overview = {"overview", NULL,
 /* A management API while it is asked; its first failure ends that. */
 struct api {
     struct lq_management *management;
-    bool is_page_sent; /* early */
+    const struct question *early; /* the last that was sent early, or NULL */
     struct lq_diags *diags;
     struct lq_live *live;
     struct lq_live_reader *reader; /* of the current answer */
@@ -217,32 +225,38 @@ static bool has_loose_end(const struct lq_live *live)
     return false;
 }
 
-/* Lets the broker count the queues while it writes the definitions. */
-static void count_queues_early(struct api *api)
+/* Lets the broker work on a question while it answers the next ones. */
+static void send_early(struct api *api, const struct question *question)
 {
-    const char *const path = path_of(api, &page);
+    const char *const path = path_of(api, question);
 
     if (api->status == LQ_OK) {
         lq_management_send(api->management, &path, 1, LQ_NEVER);
-        api->is_page_sent = true;
+        api->early = question;
     }
 }
 
-/* Notes whether there are more queues than the definitions have. */
-static void count_queues(struct api *api)
+/* Reads the answer to a question that was sent early. False: ask it anew. */
+static bool receive_early(struct api *api, const struct question *question)
 {
     struct lq_response response;
     struct lq_diags unheard;
 
     lq_diags_init(&unheard, api->diags->arena);
-    if (api->status != LQ_OK || !api->is_page_sent ||
-        !lq_management_receive(api->management, path_of(api, &page),
-                               &response) ||
-        response.status != 200 ||
-        lq_live_read(api->live, page.document,
-                     &(struct lq_json_source){response.url, response.body,
-                                              response.length},
-                     &unheard) != LQ_OK) {
+    return api->status == LQ_OK && api->early == question &&
+           lq_management_receive(api->management, path_of(api, question),
+                                 &response) &&
+           response.status == 200 &&
+           lq_live_read(api->live, question->document,
+                        &(struct lq_json_source){response.url, response.body,
+                                                 response.length},
+                        &unheard) == LQ_OK;
+}
+
+/* Notes whether there are more queues than the definitions have. */
+static void count_queues(struct api *api)
+{
+    if (!receive_early(api, &page)) {
         ask(api, &page);
     }
     api->live->knows_unlisted = api->status == LQ_OK;
@@ -285,18 +299,24 @@ static bool lacks_queue(const struct lq_live *live,
     return false;
 }
 
-static void ask_leaders(struct api *api, const struct lq_topology *plan)
+/* The two lists also have the totals and limits, so that diff needs no more. */
+static void ask_leaders(struct api *api, const struct lq_live_wants *wants)
 {
+    if (wants->expected_queues >= MANY_QUEUES) {
+        send_early(api, &states);
+    }
     if (!lq_live_has(api->live, LQ_LIVE_HAS_FIGURES)) {
-        try(api, &figures);
+        try(api, &figures_and_limits);
     }
     if (api->live->has_unlisted) {
         ask_for_unlisted(api);
     }
-    try(api, &states);
+    if (!receive_early(api, &states)) {
+        try(api, &states);
+    }
     if (api->status == LQ_OK) {
-        api->status =
-            lq_live_ask_leaders(api->management, plan, api->diags, api->live);
+        api->status = lq_live_ask_leaders(api->management, wants->leaders_of,
+                                          api->diags, api->live);
     }
 }
 
@@ -378,7 +398,7 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
         api->status = lq_management_tune(api->management);
     }
     if (wants->exclusive && wants->expected_queues >= MANY_QUEUES) {
-        count_queues_early(api);
+        send_early(api, &page);
     }
     whole = !wants->lists && ask_definitions(api);
     api->live->knows_unlisted = !whole;
@@ -410,7 +430,7 @@ static void ask_all(struct api *api, const struct lq_live_wants *wants)
         ask_for_unlisted(api);
     }
     if (wants->leaders_of && lq_live_has_quorum(api->live, wants->leaders_of)) {
-        ask_leaders(api, wants->leaders_of);
+        ask_leaders(api, wants);
     }
     if (wants->policies) {
         decide_ties(api, whole);

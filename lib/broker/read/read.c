@@ -68,7 +68,21 @@ static void take_vhost(struct lq_live_reader *reader, const json_t *object)
     }
 }
 
-/* Takes the figures of a queue, and the nodes of its members. */
+void lq_note_reported_limit(const json_t *queue, struct lq_map *limits)
+{
+    const json_t *const limit = lq_json_optional(queue, "delivery_limit");
+    const int64_t number =
+        json_is_integer(limit) ? json_integer_value(limit) : -1;
+
+    if (limit) {
+        lq_map_keep(
+            limits,
+            lq_strdup(limits->arena, lq_json_get_text(queue, "name", "")),
+            lq_clone(limits->arena, &number, sizeof(number)));
+    }
+}
+
+/* Takes the figures of a queue, its limit, and the nodes of its members. */
 static void take_figures(struct lq_intake *intake, const json_t *object)
 {
     struct lq_arena *const arena = intake->live->arena;
@@ -80,6 +94,7 @@ static void take_figures(struct lq_intake *intake, const json_t *object)
     struct lq_array members = {.item_size = sizeof(const char *)};
 
     lq_take_figures(intake, object);
+    lq_note_reported_limit(object, &intake->live->reported_limits);
     if (!queue || !lq_json_text_is(object, "type", "quorum")) {
         return;
     }

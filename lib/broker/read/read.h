@@ -62,4 +62,7 @@ enum lq_status lq_live_read(struct lq_live *live, enum lq_live_document what,
                             const struct lq_json_source *source,
                             struct lq_diags *diags) LQ_CHECK;
 
+/* Adds a row of the API's queues to a map like `reported_limits` of a state. */
+void lq_note_reported_limit(const json_t *queue, struct lq_map *limits);
+
 #endif

@@ -251,6 +251,17 @@ static void ignore_leaving_shovels(struct vhost_diff *job,
     job->live.shovels_by_queue = staying.shovels_by_queue;
 }
 
+/* Whether the reading has the totals of all queues already. */
+static bool has_all_totals(const struct lq_live *live)
+{
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        if (!lq_live_queue_at(live, i)->has_total) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Compares once more with the counts of the queues, if the findings need them.
  */
 static enum lq_status compare_with_api(struct vhost_diff *job,
@@ -275,7 +286,11 @@ static enum lq_status compare_with_api(struct vhost_diff *job,
     }
     const bool prunes = lq_advice_has_prune(diff, job->owns_vhost);
     if (lq_live_has(live, LQ_LIVE_HAS_FIGURES)) {
-        status = lq_totals_update_live(client->management, job->diags, live);
+        /* the reading of a sync may be older */
+        if (job->request->survey || !has_all_totals(live)) {
+            status =
+                lq_totals_update_live(client->management, job->diags, live);
+        }
     } else if (prunes || lq_diff_needs_figures(job->whole, live, diff)) {
         /* a sync shares its reading with planners that need every count */
         status = lq_diff_count(client, job->whole,

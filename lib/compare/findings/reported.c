@@ -1,5 +1,6 @@
 #include "compare/findings/reported.h"
 
+#include "broker/read/read.h"
 #include "broker/read/status.h"
 #include "broker/url.h"
 #include "core/base/clock.h"
@@ -12,54 +13,38 @@
 #define POLL_MILLIS 1000
 
 /* Adds a finding if a queue reports another limit than its policy sets. */
-static void check_report(struct lq_differ differ, const json_t *report,
+static void check_report(struct lq_differ differ, const int64_t *reported,
                          const struct lq_policies *policies)
 {
     const struct lq_live_queue *const queue =
         lq_live_queue(differ.live, differ.about.name);
 
-    if (!queue || queue->leaderless) {
+    if (!reported || !queue || queue->leaderless) {
         return;
     }
-    struct lq_queue_facts facts = lq_facts_of_live(queue, policies);
+    const struct lq_queue_facts facts = lq_facts_of_live(queue, policies);
     const struct lq_setting listed = lq_setting_of(&facts, "x-delivery-limit");
-    facts.report = report;
-    const struct lq_setting reported =
-        lq_setting_of(&facts, "x-delivery-limit");
     /* A queue from before RabbitMQ 4.0 may lack the default limit. */
-    if (listed.known && listed.policy && reported.number != listed.number) {
+    if (listed.known && listed.policy && *reported != listed.number) {
         lq_differ_add_field(&differ, LQ_POLICY_NOT_IN_FORCE, "delivery-limit",
                             lq_integer_value(listed.number, differ.arena),
-                            lq_integer_value(reported.number, differ.arena));
+                            lq_integer_value(*reported, differ.arena));
     }
 }
 
-/* Asks for the reports once, and adds what they differ in. */
-static enum lq_status compare_reports(struct lq_management *management,
-                                      const struct lq_topology *plan,
-                                      const struct lq_policies *policies,
-                                      struct lq_arena *arena,
-                                      struct lq_diff *out)
+/* Fills an empty map as `reported_limits` of a state is filled. */
+static enum lq_status ask_limits(struct lq_management *management,
+                                 const char *vhost, struct lq_map *limits)
 {
     const char *const path =
-        lq_format(arena, "queues/%s?columns=name,delivery_limit",
-                  lq_url_encode(arena, policies->live->vhost));
-    struct lq_map reports = {.arena = arena};
+        lq_format(limits->arena, "queues/%s?columns=name,delivery_limit",
+                  lq_url_encode(limits->arena, vhost));
     json_t *list = NULL;
     const enum lq_status status =
         lq_management_json(management, path, LQ_JSON_IF_OK, &list);
 
     for (size_t i = 0; i < json_array_size(list); ++i) {
-        json_t *const report = json_array_get(list, i);
-
-        lq_map_keep(&reports, lq_json_get_text(report, "name", ""), report);
-    }
-    for (size_t i = 0; status == LQ_OK && i < plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &plan->queues[i];
-
-        check_report((struct lq_differ){policies->live, arena, out,
-                                        lq_about_queue(queue)},
-                     lq_map_get(&reports, queue->name), policies);
+        lq_note_reported_limit(json_array_get(list, i), limits);
     }
     return status;
 }
@@ -71,6 +56,7 @@ enum lq_status lq_diff_reported(struct lq_management *management,
 {
     struct lq_arena *const arena = diags->arena;
     const uint64_t until = lq_now_millis() + STALE_MILLIS;
+    struct lq_map limits = live->reported_limits;
     struct lq_policies policies;
     const struct lq_diff before = *diff;
 
@@ -84,11 +70,22 @@ enum lq_status lq_diff_reported(struct lq_management *management,
         const bool is_last = lq_now_millis() >= until;
 
         *diff = before;
-        status = compare_reports(management, plan, &policies, arena, diff);
+        if (limits.count == 0) {
+            lq_map_init(&limits, arena);
+            status = ask_limits(management, live->vhost, &limits);
+        }
+        for (size_t i = 0; status == LQ_OK && i < plan->queue_count; ++i) {
+            const struct lq_queue *const queue = &plan->queues[i];
+
+            check_report(
+                (struct lq_differ){live, arena, diff, lq_about_queue(queue)},
+                lq_map_get(&limits, queue->name), &policies);
+        }
         if (is_last || diff->findings.count == before.findings.count) {
             break;
         }
         (void)poll(NULL, 0, POLL_MILLIS);
+        lq_map_init(&limits, arena);
     }
     return lq_arena_status(
         arena, status == LQ_OK ? lq_diff_order(plan, arena, diff) : status);

@@ -8,7 +8,8 @@
 /*
  * Adds a finding for each quorum queue of the plan that reports another
  * delivery limit than its arguments and the listed policies give it. Reports
- * are seconds old, so a difference is read again until it cannot be stale.
+ * are seconds old, so a difference is read again until it cannot be stale. The
+ * first reports are those of `live`, if it has any.
  * LQ_OK, or as lq_management_json().
  */
 enum lq_status lq_diff_reported(struct lq_management *management,

@@ -67,6 +67,7 @@ struct lq_live_queue {
     bool consumed : 1;       /* LQ_LIVE_HAS_SUMS: it has consumers */
     bool counted : 1;        /* messages and consumers are known */
     bool has_statistics : 1; /* the reading itself has shown both */
+    bool has_total : 1;      /* `messages` is from the totals, not statistics */
     bool count_lags : 1;     /* diff has only statistics, whatever its type */
     bool down : 1; /* the broker says so, or most of its members are offline */
     bool leaderless : 1; /* a quorum queue that is known to have no leader */
@@ -187,6 +188,8 @@ struct lq_live {
     bool shovels_planned;    /* they are what steps will leave: do not ask */
     struct lq_array nodes;   /* const char *: those that are known to run */
     struct lq_array lists;   /* struct lq_owner_list *: see state/owners.h */
+    /* int64_t by queue: the delivery limit in its statistics; -1: no limit */
+    struct lq_map reported_limits;
     struct lq_map exchange_index;
     struct lq_map queue_index;
     struct lq_map binding_index; /* the first one to each queue */

@@ -351,6 +351,9 @@ void lq_take_figures(struct lq_intake *intake, const json_t *object)
         queue->consumers = take_count(intake, object, "consumers");
         queue->bytes = bytes ? take_count(intake, object, "message_bytes") : 0;
         queue->counted = queue->has_statistics = true;
+        queue->has_total = false;
+    } else if (lq_json_text_is(object, "state", "running")) {
+        queue->has_total = lq_json_as_count(messages, &queue->messages);
     }
 }
 
