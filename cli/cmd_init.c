@@ -79,8 +79,7 @@ static const char *directory_as_owner(struct lq_arena *arena)
 /* The value that a key has in the file of --full; NULL: it is a comment. */
 static const char *value_of(const struct lq_key *key, const char *owner)
 {
-    if (key == &lq_keys[LQ_BROKER_KEY_owner] ||
-        key == &lq_keys[LQ_BROKER_KEY_policy_name]) {
+    if (key == &lq_keys[LQ_BROKER_KEY_owner]) {
         return owner;
     }
     if (key == lq_key_of(LQ_QUEUE_TYPE)) {
@@ -210,9 +209,8 @@ static enum exit_code run_command(struct invocation *invocation)
                       "# Each deployment in a virtual host needs a name of its "
                       "own. The owner lets\n"
                       "# 'lilyq sync' delete what leaves the files.\n"
-                      "owner = %s\n"
-                      "policy_name = %s\n",
-                      lily_file ? settings_file : short_file, owner, owner);
+                      "owner = %s\n",
+                      lily_file ? settings_file : short_file, owner);
         return output_finish(invocation);
     }
     output_format(output, "# lilyq.ini: %s, see lilyq.ini(5)\n",

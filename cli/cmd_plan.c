@@ -91,47 +91,6 @@ static bool is_consistent(const struct invocation *invocation)
     return true;
 }
 
-/*
- * Says how printed policies may differ from what is meant. Unlike apply,
- * another tool overwrites the policy of another team.
- */
-static enum exit_code tell_policies(struct invocation *invocation,
-                                    const struct lilyq_policy_options *printed)
-{
-    bool owns_vhost = false;
-    const enum exit_code code =
-        input_answer(invocation, "owns_vhost", &owns_vhost);
-
-    if (policy_options_tell(invocation, printed, printed->broker_version) &&
-        !printed->name && !owns_vhost) {
-        report_warning(invocation,
-                       "the policies have the default names, so two teams in "
-                       "one vhost would overwrite each other's: set "
-                       "'policy_name' in [broker] of lilyq.ini; see "
-                       "lilyq-tools(7)");
-    }
-    return code;
-}
-
-/* Refuses to print one set of policies for owners who each name their own. */
-static enum exit_code
-check_policy_name(struct invocation *invocation,
-                  const struct lilyq_policy_options *printed)
-{
-    struct lilyq_setting name = {.withheld = NULL};
-    const enum exit_code code =
-        printed && !printed->name
-            ? input_setting(invocation, "policy_name", &name)
-            : EXIT_DONE;
-
-    return name.withheld
-               ? command_refuse(invocation,
-                                "%s differs from that of another owner: name "
-                                "the files of one owner at a time",
-                                name.withheld)
-               : code;
-}
-
 /* The exit code of a plan that has been printed. */
 static enum exit_code conclude(const struct invocation *invocation,
                                const struct lilyq_findings *found)
@@ -173,9 +132,6 @@ static enum exit_code run_command(struct invocation *invocation)
         code = policy_options_settle(invocation, &policies, &wanted.policies);
     }
     if (code == EXIT_DONE && declares) {
-        code = check_policy_name(invocation, wanted.policies);
-    }
-    if (code == EXIT_DONE && declares) {
         code = connection_vhost(invocation, &wanted.vhost);
     }
     if (code == EXIT_DONE) {
@@ -213,7 +169,8 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     if (code == EXIT_DONE && declares && wanted.policies &&
         !definitions_only(invocation)) {
-        code = tell_policies(invocation, wanted.policies);
+        (void)policy_options_tell(invocation, wanted.policies,
+                                  policies.broker_version);
     }
     return code == EXIT_DONE ? conclude(invocation, &found) : code;
 }

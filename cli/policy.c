@@ -34,14 +34,15 @@ const struct option_row option_no_policies = {
 static const struct option_row name_option = {
     .name = "policy-name",
     .metavar = "NAME",
-    .help = "name the policies lilyq-NAME-..., to distinguish them from those "
-            "of other topologies"};
+    .help = "name the policies of native retry lilyq-NAME-native-...; no other "
+            "policy needs it"};
 static const struct option_row priority_option = {
     .name = "priority",
     .kind = OPTION_NUMBER,
     .metavar = "NUMBER",
     .preset = "0",
-    .help = "priority of the policies"};
+    .help = "least priority of the policies; they displace other policies "
+            "below it, and repeat the rest"};
 const struct option_row option_broker_version = {
     .name = "broker-version",
     .metavar = "VERSION",

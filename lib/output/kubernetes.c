@@ -96,7 +96,7 @@ static void write_policy(void *to, const struct lq_policy *policy)
 
     begin_named(manifests, "Policy", policy->name);
     lq_json_text(json, "pattern", policy->pattern);
-    lq_json_text(json, "applyTo", "queues");
+    lq_json_text(json, "applyTo", policy->apply_to);
     lq_json_count(json, "priority", (uint64_t)policy->priority);
     lq_json_arguments(json, "definition", policy->keys, policy->key_count);
     end_resource(manifests);

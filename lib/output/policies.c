@@ -97,6 +97,7 @@ static const char *const purposes[] = {
         "keeps a message until its dead-letter target has it",
     [LQ_POLICY_DLQ] = "says when quorum DLQs drop a message, if ever",
     [LQ_POLICY_DLQ_CLASSIC] = "says when classic DLQs drop a message",
+    [LQ_POLICY_MAIN] = "keeps a message until its dead-letter queue has it",
     [LQ_POLICY_NATIVE_RETRY] = "retries by the broker itself"};
 
 /* A row of delays: those of v2 as "800 to 1200" or one number, and the

@@ -97,7 +97,7 @@ static void write_policy(void *to, const struct lq_policy *policy)
     begin_named(configuration, "rabbitmq_policy", policy->name);
     lq_json_object_begin(json, "policy");
     write_text(configuration, "pattern", policy->pattern);
-    lq_json_text(json, "apply_to", "queues");
+    lq_json_text(json, "apply_to", policy->apply_to);
     lq_json_count(json, "priority", (uint64_t)policy->priority);
     lq_json_arguments(json, "definition", policy->keys, policy->key_count);
     lq_json_object_end(json);

@@ -145,7 +145,6 @@ static enum lq_status check_request(struct lq_apply_run *run, bool with_api)
     if (status == LQ_OK && own) {
         status = lq_policy_wants_read_v2(own, diags, &run->own_policies);
         run->own_policies.keeps_defined = request->wanted->default_policies;
-        run->own_policies.keeps_listed = !request->survey;
     }
     if (status != LQ_OK || with_api) {
         return status;
@@ -383,9 +382,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         .hooks = *client->hooks};
     job->topology.stages.broker = &client->amqp.broker;
     job->policies =
-        (struct lq_policy_job){.topology = job->vhost->entries,
-                               .chosen = plan,
-                               .diags = run->diags,
+        (struct lq_policy_job){.diags = run->diags,
                                .client = client,
                                .deletes_unplanned = run->request->owns_vhost,
                                .is_sync = run->request->survey != NULL,
@@ -660,7 +657,6 @@ static void begin_list(struct lq_apply_run *run, bool with_api)
                                   .survey = run->survey,
                                   .policies = request->options->policies,
                                   .creates = true,
-                                  .is_apply = true,
                                   .forces = request->forces_owner};
     } else {
         lq_warning(run->diags, NULL,

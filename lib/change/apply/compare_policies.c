@@ -1,14 +1,13 @@
 /* Decides what to do about each policy of a job. Does no I/O. */
 #include "change/apply/policies.h"
 
-#include "change/apply/former_policies.h"
 #include "compare/findings/answer.h"
 #include "compare/findings/compare.h"
 #include "compare/findings/overwrites.h"
 #include "core/base/text.h"
 #include "core/model/violations.h"
 #include "core/policy/during.h"
-#include "core/policy/retained.h"
+#include "core/state/owners.h"
 #include "core/state/planned.h"
 
 #include <string.h>
@@ -108,6 +107,27 @@ static void check_name(struct lq_policy_job *job, size_t index)
     }
 }
 
+/* Warns of a retention that has left the files, and that no sync would end. */
+static void warn_of_retentions(const struct lq_policy_job *job,
+                               const struct lq_topology *plan,
+                               const struct lq_live *live,
+                               const struct lq_own_policies *own)
+{
+    for (size_t i = 0; !job->deletes_unplanned && i < own->retentions.count;
+         ++i) {
+        const struct lq_former_retention *const at =
+            lq_array_at(&own->retentions, i);
+
+        if (!at->serves_others &&
+            !lq_owner_lists(live, plan->owner, LQ_LINE_POLICY, at->policy)) {
+            lq_warning(job->diags, NULL,
+                       "policy '%s' is no longer wanted, but stays in force "
+                       "until you delete it",
+                       at->policy);
+        }
+    }
+}
+
 enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_topology *plan,
                                      const struct lq_policy_wants *wants,
@@ -130,14 +150,9 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
     if (wants && lq_has_v2_part(plan)) {
         struct lq_policy_wants learnt = *wants;
 
-        learnt.files = lq_whole(plan);
-        learnt.chosen = job->chosen;
+        learnt.deletes_unplanned = job->deletes_unplanned;
         learnt.broker = lq_version_of(live->version);
-        status = lq_own_policies_for(job->topology, &learnt, &future,
-                                     job->diags, &own);
-        if (status == LQ_OK) {
-            lq_end_former_policies(learnt.files, &future, job->is_sync, &own);
-        }
+        status = lq_own_policies_for(plan, &learnt, live, arena, &own);
     }
     if (status == LQ_OK && first + own.count > 0 &&
         !lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
@@ -152,15 +167,14 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         lq_alloc_array(arena, first + own.count, sizeof(*job->outcomes));
     status = lq_arena_status(arena, status);
     if (status == LQ_OK && wants && lq_has_v2_part(plan)) {
-        status = lq_own_policies_judge(
-            &(struct lq_policy_case){job->topology, &own, &future,
-                                     job->deletes_unplanned},
-            job->diags, job->steps + first);
+        status = lq_own_policies_judge(&own, &future, job->diags,
+                                       job->steps + first);
+        warn_of_retentions(job, plan, live, &own);
     }
     if (status != LQ_OK) {
         return status;
     }
-    *all = (struct lq_own_policies){own.name, list, first + own.count};
+    *all = (struct lq_own_policies){.list = list, .count = first + own.count};
     job->policies = all;
     job->defined_count = first;
     for (size_t i = first; i < all->count; ++i) {

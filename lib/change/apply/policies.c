@@ -67,9 +67,7 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
     struct lq_arena *const arena = job->diags->arena;
     const char *const path = path_of(job, policy->name);
     const char *const body =
-        policy->kind == LQ_POLICY_DEFINED
-            ? lq_json_print(lq_policy_json(policy), JSON_COMPACT, arena)
-            : lq_policy_body(policy, arena);
+        lq_json_print(lq_policy_json(policy), JSON_COMPACT, arena);
     struct lq_response response;
     enum lq_status status = lq_arena_status(arena, LQ_OK);
 
@@ -90,7 +88,7 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
 }
 
 /*
- * Policies are set one at a time. A copy with the former pattern covers a queue
+ * Policies are set one at a time. A copy of the replaced policy covers a queue
  * between leaving one and entering the next: a moment without at-least-once is
  * enough for the broker to discard the dead letters that the queue holds, and
  * one without a dead-letter exchange to drop what is rejected meanwhile.
@@ -99,15 +97,10 @@ static struct lq_policy handover_of(const struct lq_policy_job *job,
                                     size_t index)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct lq_live_policy *const replaced = job->steps[index].replaced;
-    struct lq_policy copy = replaced ? lq_planned_policy_of(replaced, arena)
-                                     : job->policies->list[index];
+    struct lq_policy copy =
+        lq_planned_policy_of(job->steps[index].replaced, arena);
 
-    copy.pattern = job->steps[index].handover;
-    copy.name = replaced
-                    ? lq_format(arena, LQ_FORMER_POLICY_PREFIX "%s", copy.name)
-                    : lq_policy_name(arena, job->policies->name, copy.kind,
-                                     LQ_POLICY_COPY_INDEX + index);
+    copy.name = lq_format(arena, LQ_FORMER_POLICY_PREFIX "%s", copy.name);
     return copy;
 }
 
@@ -116,7 +109,7 @@ static enum lq_status set(struct lq_policy_job *job, size_t index,
 {
     enum lq_status status = LQ_OK;
 
-    if (job->steps[index].handover) {
+    if (job->steps[index].replaced) {
         const struct lq_policy copy = handover_of(job, index);
 
         status = put(job, index, &copy, errors);
@@ -263,14 +256,6 @@ static size_t index_at(const struct lq_policy_job *job, size_t position)
     return index;
 }
 
-static double handover_priority(const struct lq_policy_job *job, size_t index)
-{
-    const struct lq_live_policy *const replaced = job->steps[index].replaced;
-
-    return replaced ? replaced->priority
-                    : (double)job->policies->list[index].priority;
-}
-
 /* Deletes the least priority first, so that no other copy comes into force. */
 static enum lq_status delete_handovers(const struct lq_policy_job *job,
                                        struct write_range range)
@@ -283,9 +268,9 @@ static enum lq_status delete_handovers(const struct lq_policy_job *job,
         for (size_t i = range.first; i < range.end; ++i) {
             const size_t index = index_at(job, i);
 
-            if (index != SIZE_MAX && job->steps[index].handover &&
-                (least == SIZE_MAX || handover_priority(job, index) <
-                                          handover_priority(job, least))) {
+            if (index != SIZE_MAX && job->steps[index].replaced &&
+                (least == SIZE_MAX || job->steps[index].replaced->priority <
+                                          job->steps[least].replaced->priority)) {
                 least = index;
             }
         }
@@ -293,7 +278,7 @@ static enum lq_status delete_handovers(const struct lq_policy_job *job,
             break;
         }
         status = delete_handover(job, least);
-        job->steps[least].handover = NULL;
+        job->steps[least].replaced = NULL;
     }
     return status;
 }

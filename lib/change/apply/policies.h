@@ -12,15 +12,10 @@
 /* Policies to be set on a broker; results live in the arena of `diags`. */
 struct lq_policy_job {
     /* set by the caller */
-    const struct lq_topology *topology;
-    const struct lq_topology *chosen; /* as in struct lq_policy_wants */
     struct lq_diags *diags;
     struct lq_client *client;
-    bool deletes_unplanned; /* as in struct lq_policy_case */
-    /*
-     * A sync may change a policy of the files without `wants`, and protects the
-     * queues that have left the files with a retirement policy.
-     */
+    bool deletes_unplanned; /* as in struct lq_policy_wants */
+    /* A sync may change a policy of the files without `wants`. */
     bool is_sync;
     /* Whose operator policies lq_policy_job_plan() orders too; or NULL. */
     struct lq_records_job *records;

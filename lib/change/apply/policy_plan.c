@@ -17,6 +17,9 @@ static size_t find_displaced(const struct lq_policy_job *job,
                              const struct lq_map *wanted,
                              struct lq_array *meetings)
 {
+    const struct lq_queue_facts facts = {.broker = lq_version_of(job->version),
+                                         .target = object->target,
+                                         .arguments = object->arguments};
     size_t count = 0;
 
     for (size_t i = 0; i < object->candidate_count && count < LQ_MOST_WINNERS;
@@ -38,7 +41,8 @@ static size_t find_displaced(const struct lq_policy_job *job,
         if (other->policy && lq_may_be_in_force(object, other, 0) &&
             !lq_map_get(wanted, other->policy->name) &&
             !lq_policy_is_same(other->policy, added->policy)) {
-            lq_meet(meetings, &met, job->diags->arena);
+            lq_meet_displaced(meetings, met, facts, added->write->wanted,
+                              job->diags->arena);
             ++count;
         }
     }
@@ -71,8 +75,11 @@ static void warn_displaced(const struct lq_policy_job *job,
     }
     for (size_t i = 0; i < meetings.count; ++i) {
         const struct lq_meeting *const met = lq_array_at(&meetings, i);
+        const struct lq_policy *const policy = &job->policies->list[met->own];
 
-        lq_warn_displaced(&job->policies->list[met->own], met, job->diags);
+        lq_warn_displaced(
+            lq_format(transition->arena, "policy '%s'", policy->name),
+            policy->place, met, job->diags);
     }
 }
 
@@ -273,7 +280,6 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
             &job->steps[write->wanted - job->policies->list];
 
         if (write->replaced && write->replaced_in == LQ_FINAL_STATE) {
-            step->handover = write->replaced->pattern;
             step->replaced = write->replaced;
         }
     }

@@ -40,21 +40,6 @@ static enum lq_status read_tags(struct lq_migrate_job *job)
     return status;
 }
 
-enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
-                                           const struct lq_topology *plan,
-                                           const struct lq_live *live)
-{
-    job->policies =
-        (struct lq_policy_job){.topology = job->vhost->entries,
-                               .chosen = job->vhost->plan,
-                               .deletes_unplanned = job->request->owns_vhost,
-                               .is_sync = job->request->syncs,
-                               .diags = job->session->diags,
-                               .client = job->session->client};
-    return lq_policy_job_compare(&job->policies, plan, job->request->policies,
-                                 live);
-}
-
 /*
  * Compares and orders the policies as apply does. Those that need no new route
  * are the first steps, so that no queue is declared without them.
@@ -75,7 +60,13 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
     if (!job->request->policies && plan->policy_count == 0) {
         return LQ_OK;
     }
-    enum lq_status status = lq_migrate_compare_policies(job, plan, live);
+    job->policies =
+        (struct lq_policy_job){.deletes_unplanned = job->request->owns_vhost,
+                               .is_sync = job->request->syncs,
+                               .diags = job->session->diags,
+                               .client = job->session->client};
+    enum lq_status status = lq_policy_job_compare(&job->policies, plan,
+                                                  job->request->policies, live);
     if (status == LQ_OK) {
         status = lq_policy_job_plan(&job->policies, plan, live);
     }
@@ -179,37 +170,6 @@ void lq_migrate_advise_apply(const struct lq_migrate_job *job)
     }
 }
 
-/*
- * A quorum DLQ keeps lilyq-dlq until it is replaced, and a classic queue
- * ignores that policy if it has a delivery limit.
- */
-static void warn_of_late_retention(const struct lq_migrate_job *job)
-{
-    static const char lead[] = "the messages that move into queue ";
-    static const char rest[] =
-        " get no TTL, since its retention is set after the move; later "
-        "messages cannot expire until these have left the queue";
-    const struct lq_policy_wants *const wants = job->request->policies;
-    struct lq_diags *const diags = job->session->diags;
-
-    if (!wants || wants->dlq_retention_millis == 0) {
-        return;
-    }
-    for (size_t i = 0; i < job->migration.replaced.count; ++i) {
-        const struct lq_replaced *const item =
-            lq_array_pointer(&job->migration.replaced, i);
-        const struct lq_queue *const queue = item->planned[LQ_ORIGINAL];
-
-        if (queue->logical && queue->role == LQ_ROLE_DEAD_LETTER &&
-            item->limits[LQ_ORIGINAL].ttl_millis == LQ_UNLIMITED && item->why &&
-            lq_old_queue(item)->messages > 0) {
-            lq_warning(diags, queue->place, "%s'%s'%s", lead, queue->name,
-                       rest);
-            lq_warning_about(diags, LQ_HARM_OTHER, lead, queue->name, rest);
-        }
-    }
-}
-
 /* Adds an error for each reason not to migrate, and updates the counts. */
 static enum lq_status check(struct lq_migrate_job *job)
 {
@@ -239,7 +199,6 @@ static enum lq_status check(struct lq_migrate_job *job)
     }
     if (status == LQ_OK) {
         lq_migration_check(&job->input, &job->migration, diags);
-        warn_of_late_retention(job);
         status = lq_warn_of_quorum(job);
     }
     if (status == LQ_OK) {
@@ -346,34 +305,6 @@ enum lq_status lq_migrate_read(struct lq_migrate_job *job)
         status = LQ_REFUSED;
     }
     return lq_arena_status(diags->arena, status);
-}
-
-void lq_migrate_list_last_policies(const struct lq_migrate_job *job,
-                                   const struct lq_live *after,
-                                   struct lq_steps *out)
-{
-    struct lq_diags *const diags = job->session->diags;
-    const struct lq_diags before = *diags;
-    struct lq_migrate_job last = *job;
-
-    if (lq_migrate_sets_policies_last(job) &&
-        lq_migrate_compare_policies(&last, job->vhost->entries, after) ==
-            LQ_OK) {
-        for (size_t i = 0; i < last.policies.policies->count; ++i) {
-            const struct lq_policy *const policy =
-                &last.policies.policies->list[i];
-
-            if (last.policies.steps[i].need != LQ_POLICY_KEEP) {
-                lq_steps_add(out,
-                             &(struct lq_step){.kind = LQ_STEP_SET_POLICY,
-                                               .name = policy->name,
-                                               .policy = policy,
-                                               .vhost = job->vhost->name},
-                             diags->arena);
-            }
-        }
-    }
-    lq_diags_rewind(diags, &before);
 }
 
 enum lq_status lq_migrate_plan(struct lq_migrate_job *job)

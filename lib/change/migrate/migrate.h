@@ -88,28 +88,6 @@ void lq_migrate_advise_apply(const struct lq_migrate_job *job);
 enum lq_status lq_migrate_read(struct lq_migrate_job *job) LQ_CHECK;
 
 /*
- * Whether lilyq's own policies are set once more after the steps: a quorum
- * queue that becomes classic keeps its policy until then.
- */
-static inline bool
-lq_migrate_sets_policies_last(const struct lq_migrate_job *job)
-{
-    return job->migration.replaced.count > 0 && job->request->policies &&
-           lq_has_v2_part(job->vhost->plan);
-}
-
-/* Appends those writes as steps, for a vhost that the steps leave as `after`.
- */
-void lq_migrate_list_last_policies(const struct lq_migrate_job *job,
-                                   const struct lq_live *after,
-                                   struct lq_steps *out);
-
-/* Compares the policies of a plan with those of `live`, into `policies`. */
-enum lq_status lq_migrate_compare_policies(struct lq_migrate_job *job,
-                                           const struct lq_topology *plan,
-                                           const struct lq_live *live) LQ_CHECK;
-
-/*
  * take.c: locks until the session is closed. The first call also has the broker
  * accept the new objects under other names, and leaves none of them.
  */

@@ -69,7 +69,7 @@ static void judge_queue(struct lq_migration *migration,
         lq_facts_of_live(queue, &migration->future);
     const struct lq_queue_facts new =
         planned ? lq_facts_of_planned(planned, &migration->future) : now;
-    /* lilyq's own policies keep a queue until it is replaced: retained.h */
+    /* an entry's policy for the old queue's type stays until that is gone */
     const struct lq_live_policy *const next = then.in_force.policy.policy;
     const struct lq_replaced *const item =
         lq_map_get(&migration->replaced_index, queue->name);

@@ -183,21 +183,6 @@ enum lq_status lq_migrate_prepare(struct lq_migrate_job *job,
     return status == LQ_OK ? renew_replacements(job, &execution->hold) : status;
 }
 
-/* A quorum queue that became classic has kept its policy until now. */
-static enum lq_status update_policies(struct lq_migrate_job *job)
-{
-    static const struct lq_live_wants wants = {.policies = true};
-    const struct lq_client *const client = job->session->client;
-    struct lq_live live;
-    enum lq_status status = lq_live_ask(client->management, client->vhost,
-                                        &wants, client->diags, &live);
-
-    if (status == LQ_OK) {
-        status = lq_migrate_compare_policies(job, job->vhost->entries, &live);
-    }
-    return status == LQ_OK ? lq_policy_job_set(&job->policies) : status;
-}
-
 /* The first step of a replacement that a fresh reading asks for, or NULL. */
 static enum lq_status find_undone(const struct lq_migrate_job *job,
                                   const struct lq_step **out)
@@ -355,7 +340,5 @@ enum lq_status lq_migrate_finish(struct lq_migrate_job *job,
     } else {
         end_hold(job, (struct lq_hold[]){execution->hold});
     }
-    return status == LQ_OK && lq_migrate_sets_policies_last(job)
-               ? update_policies(job)
-               : status;
+    return status;
 }

@@ -7,7 +7,7 @@
 
 bool lq_deletion_is_counted(const struct lq_step *step)
 {
-    return lq_step_deletes(step->kind) && !step->is_temporary &&
+    return lq_step_deletes(step->kind) && !step->is_unneeded &&
            !(step->kind == LQ_STEP_DELETE_POLICY && step->late &&
              lq_name_is_interim_policy(step->name));
 }

@@ -146,8 +146,8 @@ static enum lq_status find_all(const struct lq_prune_case *about,
 
     lq_diags_init(&checked, arena);
     if (plan->owner || about->prunes_entries) {
-        status = lq_own_policies_on(lq_v2_part(plan), about->plan, about->live,
-                                    about->policies, &checked, &own);
+        status = lq_own_policies_on(about->plan, about->live, about->policies,
+                                    &checked, &own);
     }
     if (status == LQ_OK) {
         status = about->before

@@ -13,8 +13,8 @@
 #include "core/base/text.h"
 #include "core/model/removal.h"
 #include "core/policy/during.h"
-#include "core/policy/options.h"
 #include "core/policy/pcre.h"
+#include "core/policy/unneeded.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 #include "messages/transfer/depth.h"
@@ -143,99 +143,40 @@ static bool matches_queue(const struct lq_live_policy *policy,
     return false;
 }
 
-/* Whether a policy is one for entries that only the owner of a plan lists. */
-static bool is_listed_own_policy(const struct lq_prune_case *about,
-                                 const char *name)
+/* Whether a deletion is among those that were agreed to, if any were. */
+static bool is_agreed(const struct lq_prune_case *about,
+                      const struct lq_step *deletion)
 {
-    const struct lq_live *const live = about->live;
+    const char *const id = lq_step_id(deletion, about->live->arena);
 
-    return about->policies && lq_has_prefix(name, LQ_OWN_POLICY_PREFIX) &&
-           lq_owner_lists(live, about->plan->owner, LQ_LINE_POLICY, name) &&
-           !lq_other_owner(live, about->plan->owner,
-                           lq_line_of(LQ_LINE_POLICY, name, live->arena));
-}
-
-/*
- * Whether the entries may need a policy only during a run: the copy that an
- * interrupted update has left, a policy that a run has ended, or a further
- * policy that this run creates, for the names of former and new queues
- * together. A policy on another owner's list is left to that owner.
- */
-static bool may_be_temporary(const struct lq_prune_case *about,
-                             const struct lq_live_policy *policy,
-                             const struct lq_step *deletion)
-{
-    struct lq_arena *const arena = about->live->arena;
-    const struct lq_policy_slot slot = lq_policy_slot_of(policy->name);
-
-    if (!about->policies || slot.kind == LQ_POLICY_DEFINED ||
-        lq_other_owner(about->live, about->plan->owner,
-                       lq_line_of(LQ_LINE_POLICY, policy->name, arena))) {
-        return false;
-    }
     if (about->listed) {
-        return lq_map_get(about->listed, lq_step_id(deletion, arena)) != NULL;
+        return lq_map_get(about->listed, id) != NULL;
     }
-    if (lq_name_is_policy_copy(policy->name) ||
-        lq_str_equal(policy->pattern, LQ_ENDED_PATTERN)) {
-        return true;
-    }
-    if (!policy->is_planned || slot.index == 0) {
-        return false;
-    }
-    const struct lq_map original = lq_policy_index(about->original, arena);
-
-    return !lq_map_get(&original, policy->name);
+    return !about->reviewed || lq_map_get(&about->reviewed->by_id, id);
 }
 
-/*
- * Whether `live` can do without a policy: the files do not want it, and each of
- * its queues also matches the policy of `own` that names the queue.
+/* Appends the deletions of the entries' policies that `after` can do without.
  */
-static bool is_superseded(const struct lq_live_policy *policy,
-                          const struct lq_topology *plan,
-                          const struct lq_own_policies *own,
-                          const struct lq_live *live)
+static void delete_unneeded(const struct lq_prune_case *about,
+                            const struct lq_live *after, struct lq_steps *steps)
 {
-    if (!lq_own_policies_had(own, policy->name)) {
-        return false;
-    }
-    for (size_t i = 0; i < plan->policy_count; ++i) {
-        if (lq_str_equal(plan->policies[i].name, policy->name)) {
-            return false;
-        }
-    }
-    for (size_t i = 0; i < own->count; ++i) {
-        if (lq_str_equal(own->list[i].name, policy->name)) {
-            return false;
-        }
-    }
-    struct lq_arena *const arena = live->arena;
-    const struct lq_map present = lq_policy_index(live, arena);
-    struct lq_regex *const pattern = lq_regex_compile(policy->pattern, arena);
-    struct lq_map successors = {.arena = arena}; /* patterns, by queue */
+    struct lq_topology chosen = *about->plan;
 
-    for (size_t i = 0; i < own->count; ++i) {
-        const struct lq_policy *const wanted = &own->list[i];
-        const struct lq_live_policy *const set =
-            lq_map_get(&present, wanted->name);
-        const struct lq_regex *const successor =
-            set ? lq_regex_compile(set->pattern, arena) : NULL;
+    chosen.only = about->only;
+    const struct lq_array names = lq_unneeded_policies(
+        &chosen, about->original ? about->original : about->live, after,
+        after->arena);
 
-        for (size_t k = 0; successor && k < wanted->queue_count; ++k) {
-            lq_map_keep(&successors, wanted->queues[k]->name, successor);
+    for (size_t i = 0; i < names.count; ++i) {
+        const struct lq_step deletion = {.kind = LQ_STEP_DELETE_POLICY,
+                                         .name = lq_array_pointer(&names, i),
+                                         .vhost = about->vhost,
+                                         .is_unneeded = true};
+
+        if (is_agreed(about, &deletion)) {
+            lq_steps_add(steps, &deletion, after->arena);
         }
     }
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
-
-        if (lq_policy_may_apply(live, policy, pattern, queue) &&
-            lq_regex_match(lq_map_get(&successors, queue->name), queue->name) !=
-                LQ_MATCH_YES) {
-            return false;
-        }
-    }
-    return true;
 }
 
 enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
@@ -249,40 +190,25 @@ enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
     struct lq_live after = *live;
     enum lq_status status = lq_live_take_steps(&after, steps);
     const struct lq_map remaining = lq_policy_index(&after, live->arena);
-    const struct lq_topology *const plan = lq_whole(about->plan);
-    const struct lq_own_policies *own = NULL; /* costly, and rarely needed */
-    struct lq_diags unheard;
 
-    lq_diags_init(&unheard, live->arena);
     for (size_t i = 0; i < live->policies.count && status == LQ_OK; ++i) {
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&live->policies, i);
-        struct lq_step deletion = {.kind = LQ_STEP_DELETE_POLICY,
-                                   .name = policy->name,
-                                   .vhost = about->vhost};
-
-        if (!lq_map_get(&remaining, policy->name)) {
-            continue;
-        }
-        if (may_be_temporary(about, policy, &deletion)) {
-            if (!own) {
-                status =
-                    lq_own_policies_on(lq_v2_part(plan), about->plan, &after,
-                                       about->policies, &unheard, &own);
-            }
-            deletion.is_temporary =
-                status == LQ_OK && is_superseded(policy, plan, own, &after);
-        }
         const bool follows_queues =
             lq_is_retirement_policy(policy) ||
-            ((lq_is_migration_policy(policy) ||
-              is_listed_own_policy(about, policy->name)) &&
-             matches_queue(policy, live));
+            (lq_is_migration_policy(policy) && matches_queue(policy, live));
 
-        if (deletion.is_temporary ||
-            (follows_queues && !matches_queue(policy, &after))) {
-            lq_steps_add(steps, &deletion, live->arena);
+        if (follows_queues && lq_map_get(&remaining, policy->name) &&
+            !matches_queue(policy, &after)) {
+            lq_steps_add(steps,
+                         &(struct lq_step){.kind = LQ_STEP_DELETE_POLICY,
+                                           .name = policy->name,
+                                           .vhost = about->vhost},
+                         live->arena);
         }
+    }
+    if (status == LQ_OK && about->policies) {
+        delete_unneeded(about, &after, steps);
     }
     return status;
 }

@@ -43,9 +43,9 @@ enum lq_status lq_prune_finish(const struct lq_execution *execution,
                                struct lq_change_plan *plan) LQ_CHECK;
 
 /*
- * Appends the deletion of each policy of a migration, a retired queue or the
- * owner's entries that has no queue after `steps`, and of each that the entries
- * needed only during a run. No I/O; LQ_OK or LQ_NOMEM.
+ * Appends the deletion of each policy of a migration or a retired queue that
+ * has no queue after `steps`, and of the lq_unneeded_policies(). No I/O; LQ_OK
+ * or LQ_NOMEM.
  */
 enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
                                        struct lq_steps *steps) LQ_CHECK;

@@ -1,13 +1,13 @@
 #include "change/steps/saved.h"
 
-#include "change/steps/patterns.h"
+#include "change/steps/former_policies.h"
 #include "core/base/file.h"
 #include "core/base/text.h"
 #include "core/json/check.h"
 #include "core/json/dump.h"
 #include "core/model/names.h"
 #include "core/policy/during.h"
-#include "core/policy/own_policies.h"
+#include "core/policy/own_names.h"
 
 #include <string.h>
 
@@ -115,8 +115,33 @@ static json_t *find_namesake(const json_t *steps, size_t first,
 static bool sets_own_policy(const json_t *step)
 {
     return lq_json_text_is(step, "kind", lq_step_code(LQ_STEP_SET_POLICY)) &&
-           lq_policy_slot_of(lq_json_get_text(step, "name", "")).kind !=
-               LQ_POLICY_DEFINED;
+           lq_name_is_own_policy(lq_json_get_text(step, "name", ""));
+}
+
+/* Replaces the saved steps of former policies with the steps that they cover.
+ */
+static enum lq_status replace_former_policies(json_t *saved,
+                                              const json_t *present,
+                                              struct lq_arena *arena)
+{
+    for (size_t i = json_array_size(saved); i > 0; --i) {
+        const json_t *const step = json_array_get(saved, i - 1);
+
+        if (!lq_name_is_former_policy(lq_json_get_text(step, "name", "")) ||
+            !sets_own_policy(step) || find_namesake(present, 0, step)) {
+            continue;
+        }
+        for (size_t k = 0; k < json_array_size(present); ++k) {
+            json_t *const now = json_array_get(present, k);
+
+            if (lq_former_policy_covers(step, now, arena) &&
+                json_array_insert(saved, i, now) != 0) {
+                return LQ_NOMEM;
+            }
+        }
+        (void)json_array_remove(saved, i - 1);
+    }
+    return lq_arena_status(arena, LQ_OK);
 }
 
 /* The order may differ, since it depends on how long the queues are. */
@@ -125,16 +150,14 @@ static enum lq_status compare(struct lq_json_check *check, json_t *saved,
 {
     drop_remarks(saved);
     drop_remarks(present);
+    if (replace_former_policies(saved, present, check->diags->arena) != LQ_OK) {
+        return LQ_NOMEM;
+    }
     for (size_t i = 0; i < json_array_size(present) ||
                        (!allows_fewer && i < json_array_size(saved));
          ++i) {
         json_t *const now = json_array_get(present, i);
 
-        /* such steps depend on progress, and their changes were compared */
-        if (allows_fewer && json_object_get(check->document, "changes") &&
-            sets_own_policy(now) && json_array_insert(saved, i, now) != 0) {
-            return LQ_NOMEM;
-        }
         if (!bring_forward(saved, i, now)) {
             return refuse(check, i + 1,
                           allows_fewer ? find_namesake(saved, i, now)
@@ -272,6 +295,23 @@ static bool is_listed_for_partner(const struct lq_changes *saved,
     return step.binding && step.name && saved_as(saved, &step);
 }
 
+/* Whether the write of an entry policy is listed as that of a former policy. */
+static bool is_listed_as_former(const struct lq_changes *saved,
+                                const struct lq_change *change,
+                                struct lq_arena *arena)
+{
+    for (size_t i = 0;
+         lq_str_equal(change->kind, "policy") && i < saved->items.count; ++i) {
+        const struct lq_change *const then = lq_change_at(saved, i);
+
+        if (lq_str_equal_or_null(then->vhost, change->vhost) &&
+            lq_former_policy_covers(then->after, change->after, arena)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* What speaks against a change of the plan; NULL: it was reviewed. */
 static const char *judge_planned(const struct lq_changes *saved,
                                  const struct lq_change *change,
@@ -280,12 +320,14 @@ static const char *judge_planned(const struct lq_changes *saved,
     const struct lq_change *const then = lq_map_get(&saved->by_id, change->id);
 
     if (!then || then->action == LQ_ACTION_KEEP) {
-        return !then && is_listed_for_partner(saved, change)
+        return !then && (is_listed_for_partner(saved, change) ||
+                         is_listed_as_former(saved, change, arena))
                    ? NULL
                    : "that is not listed";
     }
-    /* a policy of entries follows its queues until it goes with the last */
-    if (!then->after && lq_str_equal(change->kind, "policy") &&
+    /* an interrupted run of an earlier release may have rewritten it */
+    if (!then->after && !change->after &&
+        lq_str_equal(change->kind, "policy") &&
         lq_has_prefix(change->name, LQ_OWN_POLICY_PREFIX)) {
         return NULL;
     }
@@ -319,9 +361,10 @@ static bool is_missed(const struct lq_changes *changes,
                              arena)
                 : then->id;
 
-    /* the entries no longer write a policy that has only retired queues */
-    if (now && now->retained && lq_str_equal(now->kind, "policy") &&
-        lq_policy_slot_of(now->name).kind != LQ_POLICY_DEFINED) {
+    /* a former policy is never written, and none goes while a queue needs it */
+    if (lq_str_equal(then->kind, "policy") &&
+        (then->after ? lq_name_is_former_policy(name)
+                     : lq_name_is_own_policy(name))) {
         return false;
     }
     return !(now && (now->action != LQ_ACTION_KEEP || !then->after)) &&
@@ -336,7 +379,6 @@ static bool is_compared(const struct lq_change *change)
            !lq_json_text_is(change->after, "routing_key", LQ_ANCHOR_KEY) &&
            !(lq_str_equal(change->kind, "policy") &&
              (lq_name_is_interim_policy(change->name) ||
-              lq_name_is_policy_copy(change->name) ||
               (!change->after &&
                lq_has_prefix(change->name, LQ_FORMER_POLICY_PREFIX))));
 }
@@ -353,7 +395,7 @@ enum lq_status lq_changes_require(const struct lq_changes *changes,
             is_compared(change) ? judge_planned(listed, change, diags->arena)
                                 : NULL;
 
-        if (fault && !lq_policy_follows_queues(listed, change)) {
+        if (fault) {
             lq_error(diags, NULL,
                      "something has changed since %s: the run would %s, "
                      "but %s",
@@ -419,8 +461,7 @@ enum lq_status lq_saved_changes_match(const struct lq_saved_steps *saved,
     for (size_t i = 0; i < saved->changes.items.count && !allows_fewer; ++i) {
         const struct lq_change *const then = lq_change_at(&saved->changes, i);
 
-        if (is_compared(then) && is_missed(&plan->changes, then, arena) &&
-            !lq_policy_is_for_former_queues(&saved->changes, then)) {
+        if (is_compared(then) && is_missed(&plan->changes, then, arena)) {
             lq_error(diags, NULL,
                      CHANGED "the run would not %s; give it the files "
                              "and options of the review%s",

@@ -85,8 +85,7 @@ struct lq_step {
     bool updates;        /* sets a record that exists */
     bool sets_password;  /* of a record that has another password */
     bool prunes;         /* it is of the deletion of what is left over */
-    /* It deletes a policy that the entries needed only during a run. */
-    bool is_temporary;
+    bool is_unneeded;    /* deletes a policy of policy/unneeded.h */
     bool may_retire; /* deletes a queue that stays if it gets a message */
     bool takes_key;  /* binds a key that the next deletions unbind */
     bool late;       /* of a policy that has waited for routes or queues */

@@ -166,7 +166,7 @@ static enum lq_status find_setting(struct lilyq *run, const char *key,
         return lq_error(&run->diags, NULL, "[broker] has no key '%s'", key);
     }
     const struct lq_broker_settings *const other = find_other_value(run, row);
-    /* the owners' policies are meant to have different names */
+    /* the files of several owners may differ in it */
     if (other && row == &lq_keys[LQ_BROKER_KEY_policy_name]) {
         out->withheld = place_of(run, other, row);
         return LQ_OK;

@@ -19,7 +19,7 @@ static enum lq_status render(struct lilyq *run,
         status = set.is_native
                      ? lq_native_retries_build(lq_session_entries(run), &wants,
                                                &run->diags, &set.native)
-                     : lq_own_policies_build(lq_session_entries(run), &wants,
+                     : lq_own_policies_build(lq_session_plan(run), &wants,
                                              &run->diags, &set.own);
     }
     if (status != LQ_OK) {

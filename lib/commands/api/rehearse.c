@@ -44,6 +44,22 @@ static void announce(const struct lq_rehearsal *rehearsal,
                   scaled));
 }
 
+/* Adds the policies of the entries as if they were set, if they can be. */
+static void add_own_policies(const struct lq_own_policies *own,
+                             struct lq_live *live, struct lq_diags *diags)
+{
+    const struct lq_array conflicts =
+        lq_own_policy_conflicts(own, live, &(struct lq_map){0}, diags->arena);
+
+    for (size_t i = 0; i < conflicts.count; ++i) {
+        lq_warning(diags, NULL, "%s",
+                   (const char *)lq_array_pointer(&conflicts, i));
+    }
+    if (conflicts.count == 0) {
+        *live = lq_live_with_policies(live, own->list, own->count, diags->arena);
+    }
+}
+
 static enum lq_status rehearse(struct lilyq *run,
                                const struct lilyq_connection *connection,
                                const struct lilyq_rehearse_options *options,
@@ -76,18 +92,11 @@ static enum lq_status rehearse(struct lilyq *run,
         status = lq_check_broker(rehearsal->client);
     }
     if (status == LQ_OK) {
-        status = lq_own_policies_on(lq_session_entries(run), NULL, live,
+        status = lq_own_policies_on(lq_session_entries(run), live,
                                     options->policies, &run->diags, &own);
     }
-    /* adds the policies of the plan as if they were set there, if they can be
-     */
-    if (status == LQ_OK && own &&
-        !lq_warn_policy_conflicts(
-            &(struct lq_policy_case){lq_session_entries(run), own, live, false},
-            &(struct lq_map){0}, &run->diags)) {
-        const struct lq_live before = *live;
-
-        status = lq_policy_future_live(&before, own, &run->arena, live);
+    if (status == LQ_OK && own) {
+        add_own_policies(own, live, &run->diags);
     }
     if (status != LQ_OK) {
         return status;

@@ -29,7 +29,7 @@ render_declarations(struct lilyq *run, enum lilyq_format format,
         }
         status = lq_policy_wants_read(options->policies, &run->diags, &wants);
         if (status == LQ_OK) {
-            status = lq_own_policies_build(lq_session_entries(run), &wants,
+            status = lq_own_policies_build(lq_session_plan(run), &wants,
                                            &run->diags, &set.own);
         }
     }

@@ -141,7 +141,7 @@ static enum lq_status find_former_retention(struct vhost_diff *job)
 
         if (policy && logical->entry->deployment.has_policies &&
             lq_owner(logical) != LQ_EXTERNAL &&
-            lq_policy_slot_of(policy->name).kind == LQ_POLICY_DLQ_CLASSIC) {
+            lq_policy_name_read(policy->name).kind == LQ_POLICY_DLQ_CLASSIC) {
             lq_diff_add(&job->drift.diff,
                         &(struct lq_finding){.code = LQ_OWN_POLICY_ORPHANED,
                                              .resource = LQ_POLICY,
@@ -164,8 +164,7 @@ static enum lq_status compare_live(struct vhost_diff *job)
 
     add_reverts(job);
     enum lq_status status =
-        lq_own_policies_on(job->vhost->entries, job->vhost->plan, live,
-                           policies, job->diags, &own);
+        lq_own_policies_on(job->vhost->plan, live, policies, job->diags, &own);
 
     job->drift.lacks_policies = !policies &&
                                 lq_live_has(live, LQ_LIVE_HAS_POLICIES) &&
@@ -338,7 +337,7 @@ static enum lq_status compare_over_amqp(struct vhost_diff *job,
         lq_warn_external(&job->drift.diff, job->diags);
         lq_probe_unfinished(job->vhost->plan, stages.broker, client->hooks,
                             job->diags);
-        status = lq_own_policies_at(job->vhost->entries, NULL, source->policies,
+        status = lq_own_policies_at(job->vhost->plan, NULL, source->policies,
                                     job->diags, &own);
     }
     if (status == LQ_OK && job->whole->owner) {

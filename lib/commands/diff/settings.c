@@ -63,8 +63,6 @@ static bool take_earlier_options(const struct lq_config *old,
                                  const struct lq_config *now,
                                  struct lilyq_policy_options *options)
 {
-    const char *const old_name = SETTING(old, policy_name);
-    const char *const name = SETTING(now, policy_name);
     const char *const old_retention = SETTING(old, dlq_retention);
     const char *const retention = SETTING(now, dlq_retention);
 
@@ -75,18 +73,13 @@ static bool take_earlier_options(const struct lq_config *old,
         options->dlq_delivery_limit =
             (unsigned)SETTING(old, dlq_delivery_limit);
     }
-    if (!is_reference(old_name) &&
-        (is_reference(name) || lq_str_equal_or_null(options->name, name))) {
-        options->name = old_name;
-    }
     if (!is_reference(old_retention) &&
         (is_reference(retention) ||
          options->dlq_retention_seconds == seconds_of(retention))) {
         options->dlq_retention_seconds = seconds_of(old_retention);
     }
-    return (!is_reference(old_name) || lq_str_equal_or_null(old_name, name)) &&
-           (!is_reference(old_retention) ||
-            lq_str_equal_or_null(old_retention, retention));
+    return !is_reference(old_retention) ||
+           lq_str_equal_or_null(old_retention, retention);
 }
 
 /* Adds each name of a kind that `removals` have, and `others` lack. */
@@ -184,7 +177,7 @@ enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
     const struct lq_own_policies *old = NULL;
     const struct lq_own_policies *own = NULL;
     enum lq_status status =
-        lq_own_policies_at(vhost->entries, NULL, &options, diags, &own);
+        lq_own_policies_at(lq_whole(vhost->plan), NULL, &options, diags, &own);
 
     if (status == LQ_OK && has_policies && !is_known && own->count > 0) {
         add_unverified(drift,
@@ -195,30 +188,14 @@ enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
     status = lq_worse(
         status, lq_diff_order(lq_whole(vhost->plan), arena, &drift->diff));
     if (status == LQ_OK) {
-        status = lq_own_policies_at(lq_v2_part(before), NULL,
-                                    had_policies ? &old_options : &options,
-                                    diags, &old);
+        status = lq_own_policies_at(
+            before, NULL, had_policies ? &old_options : &options, diags, &old);
     }
-    const bool keeps_names =
-        !counts || (has_policies && had_policies &&
-                    lq_str_equal_or_null(old_options.name, options.name));
-    if (status == LQ_OK && (has_policies || keeps_names)) {
-        status =
-            lq_change_own_policies(keeps_names ? old : &none, own, arena, diff);
-    }
-    for (size_t i = 0;
-         status == LQ_OK && had_policies && !keeps_names && i < old->count;
-         ++i) {
-        lq_diff_add(diff,
-                    &(struct lq_finding){
-                        .code = LQ_OWN_POLICY_ORPHANED,
-                        .resource = LQ_POLICY,
-                        .name = old->list[i].name,
-                        .advice =
-                            "the policy stays on the broker: delete it "
-                            "by hand, unless the review of sync lists it"},
-                    arena);
+    if (status == LQ_OK) {
+        lq_change_own_policies(had_policies || !counts ? old : &none,
+                               has_policies || !counts ? own : &none, arena,
+                               diff);
     }
     drift->lacks_policies = unheard.findings.count > 0;
-    return status;
+    return lq_arena_status(arena, status);
 }

@@ -115,9 +115,14 @@ static void list_topology(struct write_list list,
                                                      .policy = at,
                                                      .vhost = list.vhost};
 
-        step.why = record ? record->outcome.text
-                          : job->outcomes[at - job->policies->list].text;
-        lq_steps_add(&writes, &step, list.arena);
+        const struct lq_outcome *const outcome =
+            record ? &record->outcome
+                   : &job->outcomes[at - job->policies->list];
+
+        step.why = outcome->text;
+        if (outcome->result != LQ_CREATED && outcome->result != LQ_UPDATED) {
+            lq_steps_add(&writes, &step, list.arena);
+        }
     }
     /* a policy that is refused may have no write */
     for (size_t i = 0; report->policies && i < report->policies->count; ++i) {

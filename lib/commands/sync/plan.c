@@ -15,7 +15,9 @@
 #include "compare/findings/external.h"
 #include "compare/findings/unfinished.h"
 #include "compare/vhosts/choose.h"
+#include "core/base/scratch.h"
 #include "core/base/text.h"
+#include "core/policy/unneeded.h"
 #include "core/state/planned.h"
 #include "messages/transfer/rescue_mark.h"
 #include "output/steps.h"
@@ -207,6 +209,7 @@ static bool is_tidy(struct lq_prune_case about, struct lq_arena *arena)
     about.retained = &retained;
     about.postponed = NULL;
     return lq_prune(&about, &unheard, &steps) == LQ_NOMEM ||
+           lq_prune_ended_policies(&about, &steps) == LQ_NOMEM ||
            steps.items.count + unheard.items.count + retained.items.count == 0;
 }
 
@@ -332,8 +335,7 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
     enum lq_status status = LQ_OK;
 
     lq_array_init(&part->steps.items, sizeof(struct lq_step));
-    part->kept = part->retained = part->postponed = part->binds =
-        part->last_policies = part->steps;
+    part->kept = part->retained = part->postponed = part->binds = part->steps;
     if (!part->vhost.all) {
         status = lq_prune_records_plan(&run->survey, run->plan.against,
                                        &part->about, earlier, &part->steps);
@@ -361,10 +363,9 @@ enum lq_status lq_plan_part(struct lq_steps_run *run, struct lq_run_part *part,
         part->before = part->migration->exchanges.before;
     }
     part->after = session->live;
-    if (part->migration && session->address &&
-        lq_live_take_steps(&part->after, &part->steps) == LQ_OK) {
-        lq_migrate_list_last_policies(part->migration, &part->after,
-                                      &part->last_policies);
+    if (part->migration && session->address) {
+        lq_arena_note(run->diags->arena,
+                      lq_live_take_steps(&part->after, &part->steps));
     }
     return lq_arena_status(run->diags->arena, status);
 }
@@ -589,10 +590,35 @@ static enum lq_status plan_prune(struct lq_steps_run *run)
     return status;
 }
 
+/* Whether a vhost has a policy of lilyq's to delete, once the others are set.
+ */
+static bool has_unneeded_policy(const struct lq_steps_run *run,
+                                const struct lq_vhost *vhost)
+{
+    const struct lq_live *const live = lq_run_reading(run, vhost);
+    struct lq_arena scratch = lq_scratch_of(run->diags->arena);
+    struct lq_array written = {.item_size = sizeof(struct lq_policy)};
+
+    for (size_t i = 0; i < run->plan.steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&run->plan.steps, i);
+
+        if (step->policy && lq_str_equal_or_null(step->vhost, vhost->name)) {
+            lq_array_add(&written, step->policy, &scratch);
+        }
+    }
+    const struct lq_live after =
+        lq_live_with_policies(live, written.items, written.count, &scratch);
+    const size_t count =
+        lq_unneeded_policies(vhost->plan, live, &after, &scratch).count;
+
+    lq_arena_free(&scratch);
+    return count > 0;
+}
+
 /*
  * Whether a sync may find something to delete. A migration may bring bindings
  * that the files lack: those of a renamed queue, or of a backup exchange. It
- * may also replace the last queue that needs a policy of the owner's entries.
+ * may also replace the last queue that needs a policy of the entries.
  */
 static bool may_prune(const struct lq_steps_run *run)
 {
@@ -603,6 +629,7 @@ static bool may_prune(const struct lq_steps_run *run)
     /* former keys leave the list once their queue is counted empty */
     for (const struct lq_vhost *at = &run->wanted.first; at; at = at->next) {
         may |= lq_owner_lists_keys(lq_run_reading(run, at), run->wanted.owner);
+        may = may || (run->owner.policies && has_unneeded_policy(run, at));
     }
     for (size_t i = 0; i < run->drift->diff.findings.count; ++i) {
         may |= lq_diff_at(&run->drift->diff, i)->is_listed;
@@ -611,7 +638,7 @@ static bool may_prune(const struct lq_steps_run *run)
         const struct lq_step *const step = lq_step_at(steps, i);
 
         may |= step->change || lq_step_renames(step) ||
-               (step->replaced && run->wanted.owner && run->owner.policies);
+               (step->replaced && run->owner.policies);
     }
     return may;
 }
@@ -638,22 +665,9 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
 {
     struct lq_change_plan *const plan = &run->plan;
     struct lq_arena *const arena = run->diags->arena;
-    struct lq_steps writes = {.items.item_size = sizeof(struct lq_step)};
     struct lq_map said = {.arena = arena};
 
-    lq_steps_add_all(&writes, &plan->steps, arena);
-    for (size_t i = 0; i < run->parts.count; ++i) {
-        lq_steps_add_all(&writes, &lq_part_at(run, i)->last_policies, arena);
-    }
-    /* the deletions come after those policies are set, and may end one */
-    for (size_t i = 0; i < plan->steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&plan->steps, i);
-
-        if (step->prunes && step->kind == LQ_STEP_DELETE_POLICY) {
-            lq_steps_add(&writes, step, arena);
-        }
-    }
-    if (run->apply && (run->saved || writes.items.count > 0 ||
+    if (run->apply && (run->saved || plan->steps.items.count > 0 ||
                        run->drift->neighbours.findings.count > 0)) {
         lq_run_note_readings(run);
     }
@@ -662,7 +676,7 @@ static void describe(struct lq_steps_run *run, size_t first_diag)
         !run->survey.lacks_home) {
         note_created_vhost(run);
     }
-    lq_changes_find(&plan->changes, &writes);
+    lq_changes_find(&plan->changes, &plan->steps);
     lq_run_check_others(run);
     lq_run_check_left_queues(run);
     lq_run_warn_default_types(run);

@@ -26,7 +26,6 @@ struct lq_run_part {
                      /* Of a migration. */
     struct lq_migrate_job *migration; /* NULL: the part deletes */
     struct lq_live after;             /* the vhost as it leaves it */
-    struct lq_steps last_policies;    /* that it sets after its `steps` */
     bool is_locked;                   /* its session is open for its steps */
     /* Of deletions. */
     struct lq_prune_case about;

@@ -107,7 +107,6 @@ static enum lq_status check_again(struct lq_steps_run *run,
     if (part) {
         writes.items.count = 0;
         lq_steps_add_all(&writes, &part->steps, arena);
-        lq_steps_add_all(&writes, &part->last_policies, arena);
     }
     if (has_records) {
         lq_changes_note_records(&found, &run->survey.live);
@@ -448,53 +447,6 @@ static enum lq_status compare_again(struct lq_steps_run *run)
     return status;
 }
 
-/* Whether all drift, if any, is in the patterns of the entries' policies. */
-static bool differs_in_patterns_only(const struct lq_diff *diff)
-{
-    size_t patterns = 0;
-
-    for (size_t i = 0; i < diff->findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(diff, i);
-
-        patterns += at->code == LQ_OWN_POLICY_DIFFERENT &&
-                    lq_str_equal_or_null(at->field, "pattern");
-    }
-    return patterns == lq_diff_drift(diff);
-}
-
-/* Takes the deleted queues out of the patterns of the entries' policies. */
-static enum lq_status narrow_policies(struct lq_steps_run *run)
-{
-    struct lq_steps writes = {.items.item_size = sizeof(struct lq_step)};
-    enum lq_status status = lq_run_read(run);
-
-    lq_map_init(&run->migrated, run->diags->arena);
-    if (status == LQ_OK) {
-        status = lq_apply_check(run->apply, run->diags, &run->applied,
-                                &run->applying);
-    }
-    if (status == LQ_OK) {
-        lq_list_applied(run, &writes);
-    }
-    for (size_t i = 0; i < writes.items.count; ++i) {
-        const struct lq_policy *const policy = lq_step_at(&writes, i)->policy;
-
-        if (!policy || policy->kind == LQ_POLICY_DEFINED) {
-            return status;
-        }
-    }
-    if (writes.items.count == 0) {
-        return status;
-    }
-    status = lq_run_check_losses(run, &writes, NULL);
-    if (status == LQ_OK) {
-        status = run->refused ? LQ_REFUSED : lq_apply_write(run->applying);
-    }
-    return status == LQ_OK && lq_diff_drift(&run->drift->diff) > 0
-               ? compare_again(run)
-               : status;
-}
-
 enum lq_status lq_run_take(struct lq_steps_run *run)
 {
     const bool any_steps = run->plan.report.steps > 0;
@@ -537,11 +489,6 @@ enum lq_status lq_run_take(struct lq_steps_run *run)
     }
     if (status == LQ_OK && run->apply && (any_steps || run->owner.wrote)) {
         status = compare_again(run);
-    }
-    if (status == LQ_OK && run->apply && run->wanted.owner &&
-        run->owner.policies && run->plan.report.queues > 0 &&
-        differs_in_patterns_only(&run->drift->diff)) {
-        status = narrow_policies(run);
     }
     /* LQ_INVALID would say that nothing was changed */
     return status == LQ_INVALID && has_written(run) ? LQ_REFUSED : status;

@@ -119,9 +119,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
                                 const struct lq_own_policies *own,
                                 struct lq_arena *arena, struct lq_diff *diff)
 {
-    const struct lq_topology *const entries = lq_v2_part(plan);
     const bool exact = is_all_planned(plan, live, diff);
-    const struct lq_policy_case about = {entries, own, live, false};
     const struct lq_finding unseen = {
         .code = LQ_EXTRAS_NOT_SEEN, .resource = LQ_VHOST, .name = live->vhost};
     enum lq_status status = LQ_OK;
@@ -135,7 +133,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
         status = lq_diff_shadowed(plan, live, arena, diff);
     }
     if (status == LQ_OK && own && lq_has_v2_part(plan)) {
-        status = lq_diff_own_policies(&about, arena, diff);
+        lq_diff_own_policies(own, live, arena, diff);
     }
     if (status != LQ_OK) {
         return status;

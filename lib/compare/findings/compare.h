@@ -180,23 +180,20 @@ const char *lq_shadow_effect(const struct lq_finding *finding);
 const char *lq_shadow_advice(const struct lq_finding *finding);
 
 /*
- * Adds what keeps the policies of a plan from being in force as they should:
+ * Adds what a broker lacks of the policies of entries:
  *
  * - one is missing, or has another pattern, apply-to, priority or definition:
- *   a finding for each field and key that differs, where two patterns are
- *   equal if they match the same planned queues;
- * - one is in force for a queue that the plan does not know, which would lose
- *   it: that policy may be another topology's, and is not compared;
- * - another policy is, or may be, in force for its queues instead;
- * - one named like ours is there, but no longer planned;
- * - where `live` does not show policies, each is unverified; where it does not
+ *   a finding for each field and key that differs;
+ * - one cannot be set, because another policy is in its way;
+ * - one gives a DLQ a retention that the files no longer have;
+ * - where `live` does not show policies, they are unverified; where it does not
  *   show the version, so is the delivery-limit of quorum DLQs.
  *
- * These findings are of no logical queue. LQ_OK or LQ_NOMEM.
+ * These findings are of no logical queue. `arena` notes a lack of memory.
  */
-enum lq_status lq_diff_own_policies(const struct lq_policy_case *about,
-                                    struct lq_arena *arena,
-                                    struct lq_diff *diff) LQ_CHECK;
+void lq_diff_own_policies(const struct lq_own_policies *own,
+                          const struct lq_live *live, struct lq_arena *arena,
+                          struct lq_diff *diff);
 
 /*
  * Finds what `apply` does to a broker that is as one plan says, to bring it to
@@ -214,11 +211,10 @@ enum lq_status lq_change(const struct lq_topology *before,
 
 /*
  * Adds what a change from one plan's policies to another's does: which are
- * created, changed and left behind. LQ_OK or LQ_NOMEM.
+ * created, changed and left behind. `arena` notes a lack of memory.
  */
-enum lq_status lq_change_own_policies(const struct lq_own_policies *before,
-                                      const struct lq_own_policies *after,
-                                      struct lq_arena *arena,
-                                      struct lq_diff *diff) LQ_CHECK;
+void lq_change_own_policies(const struct lq_own_policies *before,
+                            const struct lq_own_policies *after,
+                            struct lq_arena *arena, struct lq_diff *diff);
 
 #endif

@@ -91,16 +91,9 @@ static const char *const toml_advice[LQ_FINDING_CODE_COUNT] = {
 
 #define DECLARE "declare with apply"
 
-#define OUTRANK                                                                \
-    "raise 'policy_priority' or '--priority', or exclude those queues from "   \
-    "the other policy's pattern"
-
-/* For a policy of lilyq that is not shown, or may not be in force. */
+/* For a policy of lilyq that is not shown. */
 static const char *advise_on_unseen_policy(const struct lq_finding *finding)
 {
-    if (finding->policy) {
-        return "lilyq's policy may not be in force: " OUTRANK;
-    }
     return finding->field
                ? "the value depends on the version of the broker; " UNSEEN
                : UNSEEN;
@@ -298,10 +291,6 @@ static const struct finding_row rows[] = {
                                "set with apply"},
     [LQ_OWN_POLICY_DIFFERENT] = {"own-policy-different", TO_UPDATE,
                                  "update with apply"},
-    [LQ_OWN_POLICY_SHARED] =
-        {"own-policy-shared", CONFLICT,
-         "the policy may belong to another topology, so apply does not change "
-         "it: set 'policy_name' in [broker], or delete the queue first"},
     [LQ_OWN_POLICY_ORPHANED] =
         {"own-policy-orphaned", EXTRA,
          "the policy stays in force: pass the options that it was set with, or "
@@ -309,7 +298,7 @@ static const struct finding_row rows[] = {
          "'--policies --owns-vhost'"},
     [LQ_OWN_POLICY_SHADOWED] =
         {"own-policy-shadowed", SHADOWED,
-         "only one policy is in force for a queue: " OUTRANK},
+         "only one policy is in force for a queue"},
     [LQ_POLICY_NOT_IN_FORCE] =
         {"policy-not-in-force", SHADOWED,
          "its policy is listed, but not in force: raise the policy's priority "
@@ -318,8 +307,7 @@ static const struct finding_row rows[] = {
     [LQ_OWN_POLICY_CREATED] = {"own-policy-created", TO_CREATE,
                                "set with apply"},
     [LQ_OWN_POLICY_CHANGED] = {"own-policy-changed", TO_UPDATE,
-                               "update with apply, which keeps former retry "
-                               "buckets in the policy until sync deletes them"},
+                               "update with apply"},
     [LQ_EXCHANGE_PROPERTY_CHANGED] = {"exchange-property-changed", TO_REPLACE,
                                       REPLACE_EXCHANGE},
     [LQ_EXCHANGE_ARGUMENT_CHANGED] = {"exchange-argument-changed", TO_REPLACE,

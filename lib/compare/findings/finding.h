@@ -87,9 +87,8 @@ enum lq_finding_code {
     /* lilyq's own policies: lq_diff_own_policies() */
     LQ_OWN_POLICY_MISSING,
     LQ_OWN_POLICY_DIFFERENT,
-    LQ_OWN_POLICY_SHARED,   /* and it is in force for others' queues too */
-    LQ_OWN_POLICY_ORPHANED, /* has such a name, but is not planned */
-    LQ_OWN_POLICY_SHADOWED, /* another policy is in force for its queues */
+    LQ_OWN_POLICY_ORPHANED, /* sets a retention that the files lack */
+    LQ_OWN_POLICY_SHADOWED, /* another policy keeps it from being set */
     LQ_POLICY_NOT_IN_FORCE, /* the queue ignores it, or reports another value */
     LQ_OWN_POLICY_NOT_SEEN,
     LQ_OWN_POLICY_CREATED, /* by a change of plans */

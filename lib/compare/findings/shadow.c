@@ -15,14 +15,28 @@
 
 /*
  * Whether `lilyq policies` made it for a queue like a DLQ, which has no
- * dead-letter exchange among its arguments. It makes no operator policies.
+ * dead-letter exchange among its arguments, or the files ask for that value. It
+ * makes no operator policies.
  */
 static bool is_own(const struct lq_queue_facts *facts,
                    const struct lq_setting *value)
 {
-    return value->source == LQ_SET_BY_POLICY &&
-           lq_has_prefix(value->policy->name, LQ_OWN_POLICY_PREFIX) &&
-           !lq_argument_of_key(facts->planned, "dead-letter-exchange");
+    const struct lq_logical *const logical = facts->planned->logical;
+
+    if (value->source != LQ_SET_BY_POLICY ||
+        lq_argument_of_key(facts->planned, "dead-letter-exchange")) {
+        return false;
+    }
+    if (lq_has_prefix(value->policy->name, LQ_OWN_POLICY_PREFIX)) {
+        return true;
+    }
+    if (!logical || value->number <= 0) {
+        return false;
+    }
+    return (uint64_t)value->number ==
+           (lq_str_equal(value->value->key, "message-ttl")
+                ? logical->entry->deployment.dlq_retention_millis
+                : logical->entry->deployment.dlq_delivery_limit);
 }
 
 static bool is_foreign(const struct lq_queue_facts *facts,
@@ -648,14 +662,19 @@ static struct lq_array list_winners(const struct shadow *shadow,
         .items = &found->policy, .count = 1, .item_size = sizeof(void *)};
 }
 
-/* As lq_winners_next(). */
-static bool put_in_force(const struct shadow *shadow,
+/* As lq_winners_next(). A `key` that lilyq repeats counts as the other's. */
+static bool put_in_force(const struct shadow *shadow, const struct key *key,
                          struct lq_winners *winners,
                          struct lq_queue_facts *actual,
                          struct lq_queue_facts *expected)
 {
     if (!lq_winners_next(winners, &actual->in_force)) {
         return false;
+    }
+    if (key) {
+        actual->in_force.policy.policy = lq_policy_origin(
+            &shadow->policies, actual->target, shadow->differ.about.name,
+            actual->in_force.policy.policy, key->name);
     }
     const struct lq_live_policy *const by_operator =
         actual->in_force.operator_policy.policy;
@@ -711,7 +730,7 @@ static void check_keys(struct shadow *shadow, struct lq_queue_facts actual,
     if (needs_all && lq_winners_are_too_many(&winners)) {
         return;
     }
-    while (put_in_force(shadow, &winners, &actual, &expected)) {
+    while (put_in_force(shadow, NULL, &winners, &actual, &expected)) {
         present |= keys_of(shadow, &actual.in_force);
     }
     for (const struct key *key = keys; present; ++key, present >>= 1) {
@@ -722,10 +741,10 @@ static void check_keys(struct shadow *shadow, struct lq_queue_facts actual,
             continue;
         }
         while (needs_all &&
-               put_in_force(shadow, &winners, &actual, &expected)) {
+               put_in_force(shadow, key, &winners, &actual, &expected)) {
             counts = counts && is_shadowed(shadow, key, &actual, &expected);
         }
-        while (put_in_force(shadow, &winners, &actual, &expected)) {
+        while (put_in_force(shadow, key, &winners, &actual, &expected)) {
             const struct lq_setting value = lq_setting_of(&actual, key->name);
 
             if (!value.policy) {

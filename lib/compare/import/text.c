@@ -134,49 +134,9 @@ static void add_defaults(struct file *file)
     }
 }
 
-/* The 'policy_name' of the at-least-once policy of a main queue, or NULL. */
-static const char *policy_name_of(const struct lq_policies *policies,
-                                  const char *queue, struct lq_arena *arena)
-{
-    const struct lq_live_policy *const policy =
-        lq_policies_find(policies, LQ_TARGET_QUORUM, queue).policy.policy;
-
-    if (!policy ||
-        lq_policy_slot_of(policy->name).kind != LQ_POLICY_AT_LEAST_ONCE) {
-        return NULL;
-    }
-    const char *const name = policy->name + strlen(LQ_OWN_POLICY_PREFIX);
-    const char *const end = strstr(name, "-at-least-once");
-
-    return end ? lq_strndup(arena, name, (size_t)(end - name)) : NULL;
-}
-
-/* The name of lilyq's policies, so that apply sets no second set; or NULL. */
-static const char *find_policy_name(const struct lq_import *import)
-{
-    const char *found = NULL;
-    struct lq_policies policies;
-
-    if (lq_policies_init(&policies, import->live, import->arena) != LQ_OK) {
-        return NULL;
-    }
-    for (size_t i = 0; i < import->entries.count; ++i) {
-        const char *const name =
-            policy_name_of(&policies, entry_at(import, i)->values[LQ_NAME].text,
-                           import->arena);
-
-        if (name && found && !lq_str_equal(name, found)) {
-            return NULL; /* the entries of several teams */
-        }
-        found = name ? name : found;
-    }
-    return found && lq_owner_name_valid(found, strlen(found)) ? found : NULL;
-}
-
 static void add_broker(struct file *file)
 {
     const struct lq_import *const import = file->import;
-    const char *const name = find_policy_name(import);
     unsigned priority = 0;
 
     for (size_t i = 0; i < import->entries.count; ++i) {
@@ -186,11 +146,7 @@ static void add_broker(struct file *file)
             priority = entry->priority;
         }
     }
-    lq_buffer_add(&file->buffer, name || priority > 0 ? "\n[broker]\n" : "");
-    if (name) {
-        lq_buffer_add(&file->buffer,
-                      lq_format(import->arena, "policy_name = %s\n", name));
-    }
+    lq_buffer_add(&file->buffer, priority > 0 ? "\n[broker]\n" : "");
     if (priority > 0) {
         lq_buffer_add(&file->buffer,
                       lq_format(import->arena,

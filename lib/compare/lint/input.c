@@ -277,26 +277,26 @@ static enum lq_status lint_beside(const struct lint_input *input,
 /* Adds the policies of the entries to what the files describe. */
 static enum lq_status add_own_policies(const struct lint_input *input,
                                        const struct lq_vhost *vhost,
+                                       struct lq_vhost_lint *check,
                                        struct lq_live *live)
 {
     const struct lilyq_lint_options *const options = input->request->options;
-    const struct lq_live before = *live;
     const struct lq_own_policies *own = NULL;
     const enum lq_status status =
-        lq_own_policies_at(vhost->entries, options->broker_version,
+        lq_own_policies_at(vhost->all, options->broker_version,
                            options->policies, input->diags, &own);
 
     if (status != LQ_OK || !own) {
         return status;
     }
-    if (!input->request->only_errors && before.policies.count > 0) {
-        const struct lq_map defined = lq_policy_index(&before, input->arena);
+    if (live->policies.count > 0) {
+        const struct lq_map defined = lq_policy_index(live, input->arena);
 
-        lq_warn_policy_conflicts(
-            &(struct lq_policy_case){vhost->entries, own, &before, false},
-            &defined, input->diags);
+        check->policy_conflicts =
+            lq_own_policy_conflicts(own, live, &defined, input->arena);
     }
-    return lq_policy_future_live(&before, own, input->arena, live);
+    *live = lq_live_with_policies(live, own->list, own->count, live->arena);
+    return lq_arena_status(input->arena, LQ_OK);
 }
 
 /* Definitions without a section have no such objects; a broker may hide them.
@@ -491,7 +491,7 @@ static enum lq_status lint_queues(struct lint_input *input,
     }
     const bool has_entries = vhost && vhost->entries->logical_count > 0;
     if (has_entries && !input->state) {
-        status = add_own_policies(input, vhost, live);
+        status = add_own_policies(input, vhost, &check, live);
     }
     if (status == LQ_OK) {
         status = lq_queue_graph_build(live, input->arena, graph);
@@ -646,15 +646,16 @@ static enum lq_status lint_entries(struct lint_input *input,
     }
     /* by themselves, these policies cause no error */
     if (status == LQ_OK && (options->source || !settings.only_errors)) {
-        status = lq_own_policies_at(vhost->entries,
-                                    live.version ? live.version
-                                                 : options->broker_version,
-                                    options->policies, input->diags, &own);
+        struct lq_live versioned = live;
+
+        if (!live.version) {
+            versioned.version = options->broker_version;
+        }
+        status = lq_own_policies_on(vhost->all, &versioned, options->policies,
+                                    input->diags, &own);
     }
     if (status == LQ_OK && own) {
-        const struct lq_live before = live;
-
-        status = lq_policy_future_live(&before, own, input->arena, &live);
+        live = lq_live_with_policies(&live, own->list, own->count, live.arena);
     }
     if (status != LQ_OK) {
         return status;

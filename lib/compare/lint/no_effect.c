@@ -80,8 +80,7 @@ static const char *find_lack(const struct lq_key_check *check,
     for (size_t i = 0; !has_dlq && i < check->entries->logical_count; ++i) {
         has_dlq = lq_owner(&check->entries->logicals[i]) != LQ_EXTERNAL;
     }
-    if (!has_dlq && key != LQ_BROKER_KEY_policy_name &&
-        key != LQ_BROKER_KEY_broker_version) {
+    if (!has_dlq && key != LQ_BROKER_KEY_broker_version) {
         return check->entries->logical_count > 0
                    ? "an entry that is framework_managed, or "
                      "'manage_external = yes'"
@@ -103,7 +102,7 @@ static void check_sections(const struct lq_key_check *check,
                            const struct lq_broker_settings *first)
 {
     for (const struct lq_broker_settings *at = first; at; at = at->next) {
-        for (enum lq_broker_key key = LQ_BROKER_KEY_policy_name;
+        for (enum lq_broker_key key = LQ_BROKER_KEY_policy_priority;
              counts(check->config, at) && key <= LQ_BROKER_KEY_broker_version;
              ++key) {
             const bool is_set =

@@ -370,6 +370,15 @@ enum lq_status lq_lint_vhost(struct lq_vhost_lint *lint,
     check_shared_keys(lint);
     lq_vhost_check_keys(lint);
     lq_vhost_check_policies(lint);
+    for (size_t i = 0; i < lint->policy_conflicts.count; ++i) {
+        lq_vhost_add(lint,
+                     (struct lq_lint_finding){
+                         .code = LQ_LINT_POLICY_OUTRANKED,
+                         .severity = LILYQ_SEVERITY_ERROR,
+                         .place.file = lint->file,
+                         .text = lq_array_pointer(&lint->policy_conflicts, i),
+                         .advice = "see lilyq-policies(1)"});
+    }
     if (!lint->only_errors) {
         lq_vhost_check_twins(lint);
         lq_vhost_check_intent(lint);

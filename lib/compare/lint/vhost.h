@@ -33,6 +33,8 @@ struct lq_vhost_lint {
        its queues are judged as those of files. */
     bool is_deployed;
     struct lq_array shared_keys; /* struct lq_shared_key, on such a broker */
+    /* const char *: the lq_own_policy_conflicts() of the files */
+    struct lq_array policy_conflicts;
     bool lacks_routes; /* the file has no list of exchanges, or of bindings */
     /* Set by a lint that finds no fault in a single object, but for spelling.
      * A lint under other winners of ties then skips these slow checks. */

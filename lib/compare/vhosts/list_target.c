@@ -5,7 +5,6 @@
 #include "core/model/names.h"
 #include "core/model/removal.h"
 #include "core/policy/options.h"
-#include "core/policy/retained.h"
 
 #include <string.h>
 
@@ -82,24 +81,7 @@ struct line_judge {
     struct lq_line_set abandoned; /* queues whose replacement is unfinished */
     bool shows_topology;          /* an object that it lacks is gone */
     bool keeps_records;
-    struct lq_policies policies; /* only for an apply that sets policies */
 };
-
-/* Whether a run with newer files may be about to declare a line's queue. */
-static bool is_awaited(const struct line_judge *judge, const char *line)
-{
-    static const char prefix[] = LQ_LINE_QUEUE " ";
-
-    if (!judge->policies.live || !lq_has_prefix(line, prefix)) {
-        return false;
-    }
-    const char *const queue =
-        lq_percent_decoded(line + strlen(prefix), judge->live->arena);
-
-    return lq_policy_of_listed(&judge->policies, judge->target->vhost->all,
-                               judge->target->job->policies->name,
-                               queue) != NULL;
-}
 
 /*
  * Whether the object of a line is the owner's, and may exist. If it exists but
@@ -120,8 +102,7 @@ static bool stays_listed(const struct line_judge *judge, const char *line)
     } else if (lq_has_prefix(line, LQ_LINE_POLICY " ")) {
         is_shown = lq_live_has(judge->live, LQ_LIVE_HAS_POLICIES);
     }
-    if (is_shown && !lq_line_set_has(&judge->target->present, line) &&
-        !is_awaited(judge, line)) {
+    if (is_shown && !lq_line_set_has(&judge->target->present, line)) {
         return false;
     }
     if (lq_line_set_has(&judge->planned, line) ||
@@ -226,17 +207,6 @@ static void add_abandoned(struct line_judge *judge)
     }
 }
 
-static void add_policies(struct line_judge *judge)
-{
-    const struct lq_owner_job *const job = judge->target->job;
-    struct lq_arena *const arena = judge->live->arena;
-
-    if (job->is_apply && job->policies) {
-        lq_arena_note(arena,
-                      lq_policies_init(&judge->policies, judge->live, arena));
-    }
-}
-
 static void add_forgotten_records(const struct lq_owner_job *job,
                                   struct lq_line_set *out)
 {
@@ -288,7 +258,6 @@ static void add_remaining(struct lq_list_target *target,
     lq_plan_lines(target->vhost->all, &judge.planned);
     lq_external_lines(target->vhost->all, live, &judge.external);
     add_abandoned(&judge);
-    add_policies(&judge);
     for (size_t i = 0; job->creates && i < judge.planned.items.count; ++i) {
         const char *const line = lq_line_at(&judge.planned, i);
 
@@ -346,8 +315,7 @@ enum lq_status lq_list_require(struct lq_list_target *target,
     *required = lq_line_set_new(live->arena);
     if (job->creates) {
         lq_plan_lines(target->vhost->plan, required);
-        status = lq_own_policies_on(target->vhost->entries, target->vhost->plan,
-                                    live, job->policies,
+        status = lq_own_policies_on(target->vhost->plan, live, job->policies,
                                     job->survey->client->diags, &own);
     }
     for (size_t i = 0; status == LQ_OK && own && i < own->count; ++i) {

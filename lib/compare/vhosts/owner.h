@@ -31,10 +31,9 @@ struct lq_owner_job {
     /* Open, with the `readings` of the wanted vhosts. */
     struct lq_survey *survey;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
-    bool creates;  /* false for a prune, which adopts nothing */
-    bool forces;   /* LILYQ_OPTION_FORCE_OWNER */
-    bool is_apply; /* and no part of a sync */
-    bool wrote;    /* result: a list has changed */
+    bool creates; /* false for a prune, which adopts nothing */
+    bool forces;  /* LILYQ_OPTION_FORCE_OWNER */
+    bool wrote;   /* result: a list has changed */
     /* Private: struct lq_list_state by the name of a vhost. */
     struct lq_map states;
 };

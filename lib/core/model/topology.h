@@ -109,6 +109,7 @@ enum lq_policy_kind {
     LQ_POLICY_AT_LEAST_ONCE, /* quorum queues with a dead-letter target */
     LQ_POLICY_DLQ,           /* quorum DLQs */
     LQ_POLICY_DLQ_CLASSIC,   /* classic DLQs */
+    LQ_POLICY_MAIN,          /* as the second kind, for a main queue alone */
     LQ_POLICY_NATIVE_RETRY   /* a queue beside v2: policy/native_retry.h */
 };
 
@@ -122,7 +123,7 @@ struct lq_policy {
     size_t key_count;
     const struct lq_place *place; /* in a definitions file, or NULL */
     enum lq_policy_kind kind;
-    const struct lq_queue *const *queues; /* all that an own policy matches */
+    const struct lq_queue *const *queues; /* that an own policy is for */
     size_t queue_count;
 };
 

@@ -1,27 +1,13 @@
 #include "core/policy/difference.h"
 
 #include "core/base/text.h"
-#include "core/model/names.h"
 #include "core/state/planned.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 static struct lq_live_argument text_value(const char *text)
 {
     return (struct lq_live_argument){.type = LQ_LIVE_STRING, .text = text};
-}
-
-/* Earlier releases ended their patterns with "$", to the same effect. */
-static bool is_same_pattern(const struct lq_policy *wanted, const char *actual)
-{
-    size_t length = 0;
-
-    return lq_str_equal(wanted->pattern, actual) ||
-           (wanted->kind != LQ_POLICY_DEFINED &&
-            lq_name_ends(wanted->pattern, "\\z", &length) &&
-            strncmp(actual, wanted->pattern, length) == 0 &&
-            lq_str_equal(actual + length, "$"));
 }
 
 struct lq_array lq_policy_differences(const struct lq_policy *wanted,
@@ -39,7 +25,7 @@ struct lq_array lq_policy_differences(const struct lq_policy *wanted,
                        priority == (double)(int64_t)priority;
     struct lq_array found = {.item_size = sizeof(struct lq_policy_difference)};
 
-    if (!is_same_pattern(wanted, actual->pattern)) {
+    if (!lq_str_equal(wanted->pattern, actual->pattern)) {
         lq_array_add(
             &found,
             &(struct lq_policy_difference){LQ_POLICY_PATTERN, "pattern",

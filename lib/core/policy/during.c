@@ -91,20 +91,33 @@ struct lq_array lq_ended_retirement_policies(const struct lq_topology *plan,
     return ended;
 }
 
-struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
-                                                  struct lq_arena *arena)
+/* `live` without the policies whose names pass a test. */
+static struct lq_live without(const struct lq_live *live,
+                              bool (*passes)(const char *name),
+                              struct lq_arena *arena)
 {
     struct lq_map names = {.arena = arena};
 
     for (size_t i = 0; i < live->policies.count; ++i) {
-        const struct lq_live_policy *const policy =
-            lq_live_policy_at(&live->policies, i);
+        const char *const name = lq_live_policy_at(&live->policies, i)->name;
 
-        if (lq_is_migration_policy(policy)) {
-            lq_map_keep(&names, policy->name, policy);
+        if (passes(name)) {
+            lq_map_keep(&names, name, name);
         }
     }
     return lq_live_without_policies(live, &names, arena);
+}
+
+struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
+                                                  struct lq_arena *arena)
+{
+    return without(live, lq_name_is_migration_policy, arena);
+}
+
+struct lq_live lq_live_without_interim_policies(const struct lq_live *live,
+                                                struct lq_arena *arena)
+{
+    return without(live, lq_name_is_interim_policy, arena);
 }
 
 /* Whether a queue may lose messages with other settings than it should have. */
@@ -193,20 +206,14 @@ static void add_queue(struct lq_migration_policies *policies, const char *group,
     }
 }
 
-/*
- * The keys of a policy, or NULL, that begin with `prefix` and are not in the
- * list `except`. A definition must not be empty, so it then gets the `overflow`
- * that the queue has anyway.
- */
-static struct lq_policy copy_keys(const struct lq_migration_policies *policies,
-                                  const struct lq_live_policy *policy,
-                                  const char *prefix, const char *except,
-                                  const char *overflow)
+struct lq_array lq_keys_to_copy(const struct lq_live *live,
+                                const struct lq_live_policy *policy,
+                                const char *prefix, const char *except,
+                                struct lq_arena *arena)
 {
-    struct lq_arena *const arena = policies->arena;
     /* an upgraded broker keeps the keys of mirrors, and takes none */
-    const bool mirrors = lq_broker_may(lq_version_of(policies->live->version),
-                                       LQ_DOES_CLASSIC_MIRRORING);
+    const bool mirrors =
+        lq_broker_may(lq_version_of(live->version), LQ_DOES_CLASSIC_MIRRORING);
     const struct lq_argument *const all =
         policy ? lq_planned_table_of(&policy->definition, arena) : NULL;
     struct lq_array keys = {.item_size = sizeof(*all)};
@@ -218,6 +225,22 @@ static struct lq_policy copy_keys(const struct lq_migration_policies *policies,
             lq_array_add(&keys, &all[i], arena);
         }
     }
+    return keys;
+}
+
+/*
+ * A policy with the lq_keys_to_copy(). A definition must not be empty, so it
+ * then gets the `overflow` that the queue has anyway.
+ */
+static struct lq_policy copy_keys(const struct lq_migration_policies *policies,
+                                  const struct lq_live_policy *policy,
+                                  const char *prefix, const char *except,
+                                  const char *overflow)
+{
+    struct lq_arena *const arena = policies->arena;
+    struct lq_array keys =
+        lq_keys_to_copy(policies->live, policy, prefix, except, arena);
+
     if (keys.count == 0) {
         lq_array_add(&keys,
                      &(struct lq_argument){"overflow", LQ_LONGSTR, overflow, 0},

@@ -46,6 +46,20 @@ const char *lq_policy_name_of_line(const char *line, struct lq_arena *arena);
 struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
                                                   struct lq_arena *arena);
 
+/* The same without those of retired queues either. */
+struct lq_live lq_live_without_interim_policies(const struct lq_live *live,
+                                                struct lq_arena *arena);
+
+/*
+ * The keys of a policy, or NULL, that the broker takes in a new policy, as
+ * struct lq_argument: those that begin with `prefix`, and are not in the list
+ * `except`.
+ */
+struct lq_array lq_keys_to_copy(const struct lq_live *live,
+                                const struct lq_live_policy *policy,
+                                const char *prefix, const char *except,
+                                struct lq_arena *arena);
+
 /*
  * Whether an old queue must keep its policy until it is deleted. `now` is the
  * old queue, `then` the old queue under the future policies, and `new` its

@@ -492,6 +492,25 @@ struct lq_array lq_policies_first_possible(const struct lq_ready_policies *all,
     return found;
 }
 
+struct lq_array lq_policies_matching(const struct lq_ready_policies *all,
+                                     enum lq_target target, const char *name,
+                                     struct lq_arena *arena)
+{
+    const size_t *numbers = NULL;
+    const size_t count =
+        all->index ? lq_pattern_index_find(all->index, name, &numbers) : 0;
+    struct lq_array found = {.item_size = sizeof(void *)};
+
+    for (size_t i = 0; i < count; ++i) {
+        const struct lq_ready_policy *const item = &all->items[numbers[i]];
+
+        if (match(item, target, name) != LQ_MATCH_NO) {
+            lq_array_add(&found, &item->policy, arena);
+        }
+    }
+    return found;
+}
+
 bool lq_is_possible(const struct lq_array *possible,
                     const struct lq_live_policy *policy)
 {

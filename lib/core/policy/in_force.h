@@ -145,6 +145,12 @@ struct lq_array lq_policies_first_possible(const struct lq_ready_policies *all,
                                            const char *name, size_t most,
                                            struct lq_arena *arena);
 
+/* Lists each policy that matches an object, or may; the greatest priority first.
+ */
+struct lq_array lq_policies_matching(const struct lq_ready_policies *all,
+                                     enum lq_target target, const char *name,
+                                     struct lq_arena *arena);
+
 /* Whether such a list has a policy. */
 bool lq_is_possible(const struct lq_array *possible,
                     const struct lq_live_policy *policy);

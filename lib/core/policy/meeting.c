@@ -1,12 +1,13 @@
 #include "core/policy/meeting.h"
 
 #include "core/base/text.h"
+#include "core/model/arguments.h"
 #include "core/policy/during.h"
-#include "core/policy/own_policies.h"
+#include "core/policy/own_names.h"
 #include "core/state/planned.h"
 
-void lq_meet(struct lq_array *meetings, const struct lq_meeting *met,
-             struct lq_arena *arena)
+struct lq_meeting *lq_meet(struct lq_array *meetings,
+                           const struct lq_meeting *met, struct lq_arena *arena)
 {
     struct lq_meeting *const items = meetings->items;
     struct lq_meeting first = *met;
@@ -16,11 +17,63 @@ void lq_meet(struct lq_array *meetings, const struct lq_meeting *met,
             items[i].kind == met->kind &&
             items[i].of_exchanges == met->of_exchanges) {
             ++items[i].count;
-            return;
+            return &items[i];
         }
     }
     first.count = 1;
-    lq_array_add(meetings, &first, arena);
+    return lq_array_add(meetings, &first, arena);
+}
+
+/* The name under which lq_setting_of() knows a policy key. */
+static const char *argument_of(const char *key, enum lq_target target,
+                               struct lq_arena *arena)
+{
+    return target == LQ_TARGET_EXCHANGE ? key : lq_format(arena, "x-%s", key);
+}
+
+/* Whether an object has a value from its policy now, and another one then. */
+static bool loses_key(const struct lq_queue_facts *now,
+                      const struct lq_queue_facts *then, const char *key,
+                      struct lq_arena *arena)
+{
+    const char *const argument = argument_of(key, now->target, arena);
+    const struct lq_setting was = lq_setting_of(now, argument);
+    const struct lq_setting will = lq_setting_of(then, argument);
+
+    if (!lq_policy_key_is_for(key, now->target) ||
+        was.source != LQ_SET_BY_POLICY) {
+        return false;
+    }
+    if (will.value) {
+        return !lq_str_equal(was.value->text, will.value->text);
+    }
+    return will.source == LQ_SET_BY_NOTHING || was.number != will.number ||
+           !lq_str_equal_or_null(was.text, will.text);
+}
+
+void lq_meet_displaced(struct lq_array *meetings, struct lq_meeting met,
+                       struct lq_queue_facts facts,
+                       const struct lq_policy *wanted, struct lq_arena *arena)
+{
+    struct lq_queue_facts then = facts;
+    struct lq_meeting *found = NULL;
+
+    facts.in_force.policy.policy = met.other;
+    then.in_force.policy.policy = lq_live_policy_of(wanted, arena);
+    met.lost_keys = "";
+    for (size_t i = 0; i < met.other->definition.count; ++i) {
+        const char *const key = met.other->definition.items[i].key;
+
+        if (!loses_key(&facts, &then, key, arena)) {
+            continue;
+        }
+        if (!found) {
+            found = lq_meet(meetings, &met, arena);
+        }
+        if (found && !lq_is_listed(found->lost_keys, key)) {
+            found->lost_keys = lq_joined(arena, found->lost_keys, ", ", key);
+        }
+    }
 }
 
 const char *lq_meeting_objects(const struct lq_meeting *met,
@@ -36,23 +89,52 @@ const char *lq_meeting_objects(const struct lq_meeting *met,
                            lq_counted(arena, met->count - 1, "other"));
 }
 
-void lq_warn_displaced(const struct lq_policy *wanted,
+void lq_warn_displaced(const char *subject, const struct lq_place *place,
                        const struct lq_meeting *met, struct lq_diags *diags)
 {
-    struct lq_arena *const arena = diags->arena;
-    const char *keys = "";
+    const bool is_certain = met->kind != LQ_POLICY_MAYBE;
 
-    for (size_t i = 0; i < met->other->definition.count; ++i) {
-        keys = lq_format(arena, "%s%s%s", keys, i > 0 ? ", " : "",
-                         met->other->definition.items[i].key);
+    lq_warning(diags, place,
+               "%s %s '%s' for %s, where these keys of the latter are %sno "
+               "longer in force: %s",
+               subject, is_certain ? "replaces" : "may replace",
+               met->other->name, lq_meeting_objects(met, diags->arena),
+               is_certain ? "" : "then ", met->lost_keys);
+}
+
+bool lq_policy_has_value(const struct lq_live_policy *policy,
+                         const struct lq_live_argument *value)
+{
+    const struct lq_live_argument *const found =
+        lq_live_argument(&policy->definition, value->key);
+
+    return found && found->type == value->type &&
+           lq_str_equal(found->text, value->text);
+}
+
+const struct lq_live_policy *
+lq_policy_origin(const struct lq_policies *policies, enum lq_target target,
+                 const char *queue, const struct lq_live_policy *policy,
+                 const char *key)
+{
+    const struct lq_live_argument *const value =
+        policy ? lq_live_argument(&policy->definition, key) : NULL;
+
+    if (!value || !lq_policy_name_read(policy->name).entry) {
+        return policy;
     }
-    lq_warning(diags, wanted->place,
-               "policy '%s' %s '%s' for %s, where these keys of the "
-               "latter are %sno longer in force: %s",
-               wanted->name,
-               met->kind == LQ_POLICY_MAYBE ? "may replace" : "replaces",
-               met->other->name, lq_meeting_objects(met, arena),
-               met->kind == LQ_POLICY_MAYBE ? "then " : "", keys);
+    const struct lq_array matching = lq_policies_matching(
+        &policies->policies, target, queue, policies->live->arena);
+
+    for (size_t i = 0; i < matching.count; ++i) {
+        const struct lq_live_policy *const at = lq_array_pointer(&matching, i);
+
+        if (!lq_name_is_own_policy(at->name) &&
+            lq_policy_has_value(at, value)) {
+            return at;
+        }
+    }
+    return policy;
 }
 
 bool lq_policy_is_same(const struct lq_live_policy *a,
@@ -69,35 +151,6 @@ bool lq_policy_changes(const struct lq_queue_facts *before,
     const struct lq_live_policy *const then = after->in_force.policy.policy;
 
     return now && then ? !lq_policy_is_same(now, then) : now != then;
-}
-
-static bool is_in_the_way(const struct lq_live_policy *other,
-                          const struct lq_live_policy *wanted)
-{
-    return other && (other->priority > wanted->priority ||
-                     (other->priority == wanted->priority &&
-                      !lq_policy_is_same(other, wanted)));
-}
-
-const struct lq_live_policy *lq_rival_of(const struct lq_winner *others,
-                                         const struct lq_live_policy *wanted,
-                                         enum lq_meeting_kind *kind)
-{
-    *kind = LQ_POLICY_MAYBE;
-    /* it ends when the policies of the returning queue are set */
-    if (lq_is_retirement_policy(others->policy)) {
-        return NULL;
-    }
-    if (is_in_the_way(others->doubtful, wanted)) {
-        return others->doubtful;
-    }
-    if (is_in_the_way(others->policy, wanted)) {
-        if (others->policy->priority > wanted->priority) {
-            *kind = LQ_POLICY_RIVAL;
-        }
-        return others->policy;
-    }
-    return is_in_the_way(others->rival, wanted) ? others->rival : NULL;
 }
 
 enum lq_target lq_target_on(const struct lq_live *live,
@@ -167,9 +220,7 @@ bool lq_lacks_setting(const struct lq_queue_facts *actual,
     expected.in_force.policy.policy = wanted;
     for (size_t i = 0; i < wanted->definition.count; ++i) {
         const char *const key = wanted->definition.items[i].key;
-        const char *const argument = actual->target == LQ_TARGET_EXCHANGE
-                                         ? key
-                                         : lq_format(arena, "x-%s", key);
+        const char *const argument = argument_of(key, actual->target, arena);
         const struct lq_setting meant = lq_setting_of(&expected, argument);
         const struct lq_setting found = lq_setting_of(actual, argument);
 

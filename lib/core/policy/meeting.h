@@ -8,8 +8,7 @@
 enum lq_meeting_kind {
     LQ_POLICY_RIVAL,     /* the other will be in force for a planned object */
     LQ_POLICY_MAYBE,     /* the other may be in force for one */
-    LQ_POLICY_STRANGER,  /* it has our name, for a queue that is not planned */
-    LQ_POLICY_LEFTOVER,  /* the same, but the plan once had that queue */
+    LQ_POLICY_REPEATED,  /* an entry policy repeats and outranks the other */
     LQ_POLICY_DISPLACED, /* the other will no longer be in force */
     LQ_POLICY_OUTRANKED, /* the other is in force, but that is no drift */
     LQ_POLICY_UNDECIDED, /* the same if the other has won an open tie */
@@ -22,27 +21,50 @@ struct lq_meeting {
     const char *queue; /* the first object where they meet */
     size_t count;      /* of objects */
     bool of_exchanges; /* these are exchanges */
+    /* Of lq_meet_displaced(): the other's keys that some object loses. */
+    const char *lost_keys;
 };
 
-/* Counts one more object where two policies meet, in an array of meetings. */
-void lq_meet(struct lq_array *meetings, const struct lq_meeting *met,
-             struct lq_arena *arena);
+/*
+ * Counts one more object where two policies meet, in an array of meetings.
+ * Returns the meeting in that array; NULL when out of memory.
+ */
+struct lq_meeting *lq_meet(struct lq_array *meetings,
+                           const struct lq_meeting *met,
+                           struct lq_arena *arena);
+
+/*
+ * The same if the object of `facts` loses a setting once `wanted` takes the
+ * place of the other policy.
+ */
+void lq_meet_displaced(struct lq_array *meetings, struct lq_meeting met,
+                       struct lq_queue_facts facts,
+                       const struct lq_policy *wanted, struct lq_arena *arena);
 
 /* "queue 'q' and 3 others", printable */
 const char *lq_meeting_objects(const struct lq_meeting *met,
                                struct lq_arena *arena);
 
-/* Warns that a policy takes the place of the other one of a meeting, or may. */
-void lq_warn_displaced(const struct lq_policy *wanted,
+/*
+ * Warns of a meeting of lq_meet_displaced(). `subject` names the policy that
+ * takes the other's place, and `place` may be NULL.
+ */
+void lq_warn_displaced(const char *subject, const struct lq_place *place,
                        const struct lq_meeting *met, struct lq_diags *diags);
 
+/* Whether a policy has the key of `value`, and with that value. */
+bool lq_policy_has_value(const struct lq_live_policy *policy,
+                         const struct lq_live_argument *value);
+
 /*
- * Which of the `others` keeps a wanted policy from being in force, or may; NULL
- * if none does.
+ * Where the policy in force for a queue has a key from: if it is an entry
+ * policy that repeats the key, the repeated policy; otherwise `policy`, which
+ * may be NULL.
  */
-const struct lq_live_policy *lq_rival_of(const struct lq_winner *others,
-                                         const struct lq_live_policy *wanted,
-                                         enum lq_meeting_kind *kind);
+const struct lq_live_policy *
+lq_policy_origin(const struct lq_policies *policies, enum lq_target target,
+                 const char *queue, const struct lq_live_policy *policy,
+                 const char *key);
 
 /* Whether the definitions of both are known and equal. */
 bool lq_policy_is_same(const struct lq_live_policy *a,

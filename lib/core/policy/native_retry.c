@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define NAME_MAX_BYTES 100
+
 #define KEY_COUNT 11
 
 uint64_t lq_native_delay(const struct lq_logical *logical, size_t attempt)
@@ -66,6 +68,22 @@ static void find_keys(struct lq_native_retry *retry, struct lq_arena *arena)
         retry->policy.keys ? KEY_COUNT - (entry->message_ttl_ms == 0) : 0;
 }
 
+/* LQ_OK, LQ_NOMEM, or LQ_INVALID with an error: the name is not allowed. */
+static enum lq_status check_name(const char *name, struct lq_diags *diags)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
+                                  "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+
+    if (!name || (*name && strlen(name) <= NAME_MAX_BYTES &&
+                  !name[strspn(name, allowed)])) {
+        return LQ_OK;
+    }
+    return lq_error(diags, NULL,
+                    "the name of policies must be 1 to %d letters, "
+                    "digits, '.', '_' and '-', not '%s'",
+                    NAME_MAX_BYTES, name);
+}
+
 enum lq_status lq_native_retries_build(const struct lq_topology *topology,
                                        const struct lq_policy_wants *wants,
                                        struct lq_diags *diags,
@@ -76,7 +94,7 @@ enum lq_status lq_native_retries_build(const struct lq_topology *topology,
     struct lq_map queues = {.arena = arena};
     enum lq_status status =
         lq_broker_may(wants->broker, LQ_DOES_DELAYED_RETRY)
-            ? lq_policy_name_check(wants->name, diags)
+            ? check_name(wants->name, diags)
             : lq_error(diags, NULL,
                        "native retry needs RabbitMQ 4.3 or later, not %u.%u",
                        wants->broker.major, wants->broker.minor);

@@ -1,7 +1,5 @@
 #include "core/policy/options.h"
 
-#include "core/policy/retained.h"
-
 /* What a policy's message-ttl may be, as x-message-ttl of v2. */
 #define RETENTION_MAX_SECONDS 4294967U
 
@@ -49,7 +47,6 @@ lq_policy_wants_read_v2(const struct lilyq_policy_options *options,
 }
 
 enum lq_status lq_own_policies_on(const struct lq_topology *plan,
-                                  const struct lq_topology *chosen,
                                   const struct lq_live *live,
                                   const struct lilyq_policy_options *options,
                                   struct lq_diags *diags,
@@ -70,8 +67,7 @@ enum lq_status lq_own_policies_on(const struct lq_topology *plan,
     }
     wants.broker = lq_own_policy_version(live->version);
     *out = found;
-    wants.chosen = chosen;
-    return lq_own_policies_for(plan, &wants, live, diags, found);
+    return lq_own_policies_for(plan, &wants, live, diags->arena, found);
 }
 
 enum lq_status lq_own_policies_at(const struct lq_topology *plan,
@@ -84,5 +80,5 @@ enum lq_status lq_own_policies_at(const struct lq_topology *plan,
 
     lq_live_init(&empty, NULL, diags->arena);
     empty.version = version;
-    return lq_own_policies_on(plan, NULL, &empty, options, diags, out);
+    return lq_own_policies_on(plan, &empty, options, diags, out);
 }

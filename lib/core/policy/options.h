@@ -26,11 +26,9 @@ lq_policy_wants_read_v2(const struct lilyq_policy_options *options,
 
 /*
  * Builds the policies of a plan for a broker that holds `live`: see
- * lq_own_policies_for(). `chosen` is as in struct lq_policy_wants. If `options`
- * is NULL, so is `*out`.
+ * lq_own_policies_for(). If `options` is NULL, so is `*out`.
  */
 enum lq_status lq_own_policies_on(const struct lq_topology *plan,
-                                  const struct lq_topology *chosen,
                                   const struct lq_live *live,
                                   const struct lilyq_policy_options *options,
                                   struct lq_diags *diags,

@@ -1,5 +1,6 @@
 #include "plan/entries/deployment.h"
 
+#include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/base/yes.h"
 
@@ -96,14 +97,23 @@ void lq_set_deployment(const struct lq_config *config,
 {
     const struct lq_broker_settings *const external =
         lq_config_section(config, LQ_BROKER_KEY_manage_external);
-    const struct lq_entry_deployment deployment = {
+    const char *const retention =
+        lq_config_section(config, LQ_BROKER_KEY_dlq_retention)->dlq_retention;
+    struct lq_entry_deployment deployment = {
         .settings_file = lq_config_settings_file(config, arena),
         .manages_external =
             manages_external(external) && !lq_owners_differ_on_external(config),
         .is_undecided = external->lines[LQ_BROKER_KEY_manage_external] == 0,
         .has_policies = lq_allows_policies(
-            lq_config_section(config, LQ_BROKER_KEY_policies))};
+            lq_config_section(config, LQ_BROKER_KEY_policies)),
+        .dlq_delivery_limit =
+            lq_config_section(config, LQ_BROKER_KEY_dlq_delivery_limit)
+                ->dlq_delivery_limit};
 
+    if (retention && !lq_parse_span(retention, UINT32_MAX,
+                                    &deployment.dlq_retention_millis)) {
+        deployment.dlq_retention_millis = 0;
+    }
     for (size_t i = 0; i < entries->count; ++i) {
         struct lq_entry *const entry = lq_array_at(entries, i);
 

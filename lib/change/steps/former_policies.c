@@ -1,0 +1,26 @@
+#include "change/steps/former_policies.h"
+
+#include "core/model/names.h"
+#include "core/policy/own_names.h"
+#include "core/policy/pcre.h"
+
+bool lq_former_policy_covers(const json_t *former, const json_t *wanted,
+                             struct lq_arena *arena)
+{
+    const struct lq_policy_name name =
+        lq_policy_name_read(lq_json_get_text(wanted, "name", ""));
+    const char *queue = name.entry;
+
+    if (!name.entry ||
+        !lq_name_is_former_policy(lq_json_get_text(former, "name", "")) ||
+        !json_equal(json_object_get(former, "definition"),
+                    json_object_get(wanted, "definition"))) {
+        return false;
+    }
+    if (name.kind == LQ_POLICY_DLQ || name.kind == LQ_POLICY_DLQ_CLASSIC) {
+        queue = lq_name_join(arena, queue, LQ_DEAD_LETTER_QUEUE_SUFFIX);
+    }
+    return lq_regex_match(
+               lq_regex_compile(lq_json_get_text(former, "pattern", ""), arena),
+               queue) == LQ_MATCH_YES;
+}

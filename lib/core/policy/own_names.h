@@ -1,0 +1,41 @@
+/*
+ * The names and patterns of lilyq's own policies. An entry policy belongs to
+ * one entry, and is named "lilyq-KIND:ENTRY". A former policy is one of a
+ * release up to 2.0.0: it lists the queues of many entries, and is named
+ * "lilyq-[NAME-]KIND[-NUMBER]". No former name has a colon.
+ */
+#ifndef LQ_POLICY_OWN_NAMES_H
+#define LQ_POLICY_OWN_NAMES_H
+
+#include "core/model/topology.h"
+
+/* What the name of each begins with. */
+#define LQ_OWN_POLICY_PREFIX "lilyq-"
+
+/* The name of an entry's policy of that kind. */
+const char *lq_entry_policy_name(enum lq_policy_kind kind, const char *entry,
+                                 struct lq_arena *arena);
+
+/*
+ * The pattern of that policy. It covers the buckets of any delay and the
+ * temporary queues, so that no change of the entry needs another pattern.
+ */
+const char *lq_entry_policy_pattern(enum lq_policy_kind kind, const char *entry,
+                                    struct lq_arena *arena);
+
+/* What the name of a policy tells. */
+struct lq_policy_name {
+    enum lq_policy_kind kind; /* LQ_POLICY_DEFINED: it is of neither form */
+    const char *entry;        /* points into the name of an entry policy */
+    bool is_copy; /* a former policy that an interrupted update has left */
+};
+
+struct lq_policy_name lq_policy_name_read(const char *name);
+
+/* Whether a name is that of an entry policy or a former policy. */
+bool lq_name_is_own_policy(const char *name);
+
+/* Whether a name is that of a former policy. */
+bool lq_name_is_former_policy(const char *name);
+
+#endif
