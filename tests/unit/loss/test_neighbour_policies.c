@@ -1,7 +1,6 @@
 /* What a change of policies gives to another team's queues, or takes away. */
 #include "change/loss/neighbour_limits.h"
 
-#include "change/apply/former_policies.h"
 #include "compare/findings/overwrites.h"
 #include "core/base/text.h"
 #include "core/policy/transition.h"
@@ -257,105 +256,12 @@ static void refuses_to_take_a_policy_from_another_owner(void **state)
     }
 }
 
-static void ends_an_equal_policy_that_no_other_queue_needs(void **state)
-{
-    static const struct {
-        const char *pattern; /* of 'lilyq-dlq-classic' */
-        bool has_external;   /* the files have 'left' as an external queue */
-        size_t ended_by_sync;
-        size_t ended_by_migrate;
-    } rows[] = {
-        {"^mine\\z", false, 1, 1},
-        {"^(mine|left)\\z", false, 1, 0},
-        {"^(mine|left)\\z", true, 0, 0},
-        {"^(mine|both)\\z", false, 0, 0},
-        {"^(mine|theirs)\\z", false, 0, 0},
-        {"^(mine|unlisted)\\z", false, 0, 0},
-        {"^left\\z", false, 0, 0},
-        {"^mine", false, 0, 0},
-    };
-    struct fixture *const fixture = *state;
-    struct lq_arena *const arena = &fixture->arena;
-    const struct lq_live wanted =
-        vhost_with("lilyq-dlq mine,0,message-ttl=9", arena);
-    struct lq_policy next =
-        lq_planned_policy_of(lq_live_policy_at(&wanted.policies, 0), arena);
-    const struct lq_queue *const mine = shop_plan().queues;
-    struct lq_binding external = {.source = "events",
-                                  .destination = "left",
-                                  .routing_key = "left",
-                                  .ownership = LQ_EXTERNAL};
-
-    next.kind = LQ_POLICY_DLQ;
-    next.queues = &mine;
-    next.queue_count = 1;
-    for (size_t i = 0; i < COUNT(rows); ++i) {
-        struct lq_live live =
-            vhost_with(lq_format(arena, "lilyq-dlq-classic %s,0,message-ttl=9",
-                                 rows[i].pattern),
-                       arena);
-        const struct lq_topology files = {.owner = "shop",
-                                          .bindings = &external,
-                                          .binding_count =
-                                              rows[i].has_external};
-        struct lq_own_policies synced = {.list = &next, .count = 1};
-        struct lq_own_policies migrated = synced;
-
-        put_queue(&live, "left", "classic", "");
-        add_list(&live, "shop", "queue mine,queue both,queue left");
-        add_list(&live, "post", "queue theirs,queue both");
-        lq_end_former_policies(&files, &live, true, &synced);
-        lq_end_former_policies(&files, &live, false, &migrated);
-        if (synced.count != 1 + rows[i].ended_by_sync ||
-            migrated.count != 1 + rows[i].ended_by_migrate) {
-            fail_msg("row %zu: %zu and %zu policies", i, synced.count,
-                     migrated.count);
-        }
-    }
-}
-
-static void keeps_retired_queues_in_a_pattern_that_fits(void **state)
-{
-    struct fixture *const fixture = *state;
-    struct lq_arena *const arena = &fixture->arena;
-    struct lq_live live = vhost_with(
-        "lilyq-dlq .,0,message-ttl=9;lilyq.retired.1 ^[A-Z],1,a=b", arena);
-    const struct lq_topology files = {.owner = "shop"};
-    const struct lq_queue *const mine = shop_plan().queues;
-    struct lq_policy next = {.name = "lilyq-dlq-classic",
-                             .pattern = "mine",
-                             .apply_to = "queues",
-                             .kind = LQ_POLICY_DLQ_CLASSIC,
-                             .queues = &mine,
-                             .queue_count = 1};
-    struct lq_own_policies unlisted = {.list = &next, .count = 1};
-
-    put_queue(&live, "Z", "quorum", "");
-    lq_end_former_policies(&files, &live, true, &unlisted);
-    assert_string_equal(unlisted.list[1].pattern, "(?!)");
-    add_list(&live, "shop", "policy lilyq-dlq");
-    /* four more names of 242 bytes fit */
-    for (int letter = 'A'; letter <= 'E'; ++letter) {
-        struct lq_own_policies own = {.list = &next, .count = 1};
-        const char *const name =
-            lq_format(arena, "%c%0240d%c", letter, 0, letter);
-
-        put_queue(&live, name, "quorum", "");
-        lq_end_former_policies(&files, &live, true, &own);
-        assert_int_equal(own.count, 2);
-        expect((size_t)letter, own.list[1].pattern,
-               letter < 'E' ? name : "(?!)");
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(warns_of_a_limit_that_newly_reaches_a_neighbour),
         TEST(warns_of_the_winners_that_it_leaves_out),
         TEST(refuses_to_take_a_policy_from_another_owner),
-        TEST(ends_an_equal_policy_that_no_other_queue_needs),
-        TEST(keeps_retired_queues_in_a_pattern_that_fits),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

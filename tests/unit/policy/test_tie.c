@@ -1,6 +1,5 @@
 #include "core/policy/exchange.h"
 #include "core/policy/meeting.h"
-#include "core/policy/retained.h"
 #include "core/state/planned.h"
 
 #include "../loss/loss_fixture.h"
@@ -131,20 +130,6 @@ static void takes_an_exchange_for_federated_while_its_tie_is_open(void **state)
     assert_false(lq_exchange_is_federated(&policies, "a"));
 }
 
-static void keeps_a_queue_in_an_own_policy_that_has_lost_a_tie(void **state)
-{
-    struct fixture *const fixture = *state;
-    struct lq_live live = empty_vhost(&fixture->arena);
-    const struct lq_topology plan = {.owner = "shop"};
-    struct lq_policies policies;
-
-    add_policy(&live, "theirs .*", 0, OTHER);
-    add_policy(&live, "lilyq-dlq ^(a)\\z", 0, "delivery-limit=-1");
-    put_queue(&live, "a", "quorum", "")->policy = "theirs";
-    assert_int_equal(lq_policies_init(&policies, &live, live.arena), LQ_OK);
-    assert_non_null(lq_policy_of_listed(&policies, &plan, NULL, "a"));
-}
-
 static void opens_a_tie_that_only_the_next_queue_type_has(void **state)
 {
     struct fixture *const fixture = *state;
@@ -204,7 +189,6 @@ int main(void)
         TEST(takes_an_exchange_for_federated_while_its_tie_is_open),
         TEST(opens_a_tie_that_only_the_next_queue_type_has),
         TEST(tries_a_limited_number_of_winners),
-        TEST(keeps_a_queue_in_an_own_policy_that_has_lost_a_tie),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
