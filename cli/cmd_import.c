@@ -55,7 +55,14 @@ static enum exit_code run_command(struct invocation *invocation)
     }
     source = lq_format(arena, "%s vhost '%s'", imported.drift.source,
                        imported.drift.vhost);
-    if (imported.adopted == imported.entries && imported.impossible == 0) {
+    const bool has_all =
+        imported.adopted == imported.entries && imported.impossible == 0;
+    size_t drift = 0;
+
+    for (size_t i = 0; i < LILYQ_UNVERIFIED; ++i) {
+        drift += imported.drift.counts[i];
+    }
+    if (has_all && drift == 0) {
         report_note(
             invocation, "in sync: %s holds what %s", source,
             imported.entries == 1
@@ -67,8 +74,9 @@ static enum exit_code run_command(struct invocation *invocation)
         return command_out_of_memory(invocation);
     }
     report_note(
-        invocation, "%s matches %zu of %s", source, imported.adopted,
-        lq_counted(arena, imported.entries + imported.impossible, "entry"));
+        invocation, "%s matches %zu of %s%s", source, imported.adopted,
+        lq_counted(arena, imported.entries + imported.impossible, "entry"),
+        has_all ? ", but has other drift" : "");
     if (imported.impossible > 0) {
         report_note(invocation,
                     "v2 cannot express %s; these work on any topology:",

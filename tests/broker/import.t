@@ -31,6 +31,10 @@ exits 2 'an empty vhost has nothing to import'
 has "$err" "vhost '$vhost' has no queues" 'and it says why'
 
 cat >planned.ini <<END
+[broker]
+dlq_retention = 7d
+policy_priority = 5
+
 [defaults]
 $limits
 
@@ -66,6 +70,9 @@ printf '%s\n' "$out" >imported.ini
 run "$lilyq" diff --against planned.ini imported.ini
 exits 0 'the entries plan the same'
 has "$err" 'no change' 'and nothing else'
+apply --management-url "$management" --ignore 'LQ044:orders; new' imported.ini
+definitions after.json
+same after.json before.json 'so apply keeps the retention and the priority'
 
 api GET "definitions/$vhost" >exported.json
 run "$lilyq" import --definitions exported.json

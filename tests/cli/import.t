@@ -318,11 +318,18 @@ queue jobs max-length=10 $to=jobs.dlq
 queue jobs.dlq
 END
 
-knows 'policies that sync must know about' 'policy_priority = 1' \
+knows 'a policy for the dead-letter queue' \
     'lilyq:ignore LQ040' ' [queue:jobs]' <<END
 queue jobs queue-type=quorum $to=jobs.dlq
 queue jobs.dlq
 policy p dlq message-ttl=86400000
+END
+hasnt "$out" '[broker]' "lilyq's policy repeats it, so the file needs no setting"
+
+knows 'a delivery limit by policy, which stays' ' [queue:q]' <<END
+queue q queue-type=quorum $to=q.dlq
+queue q.dlq
+policy p ^q$ delivery-limit=5
 END
 
 knows 'a delay that no first attempt can have' \
@@ -363,8 +370,8 @@ declines 'dead letters for several queues' "its dead letters would no longer rea
     'binding dlx - q.dlq' 'binding dlx - alerts'
 declines 'a delivery limit' 'an entry has no key for its delivery-limit' \
     "queue q queue-type=quorum delivery-limit=5 $to=q.dlq" 'queue q.dlq'
-declines 'a delivery limit by policy' 'an entry has no key for its delivery-limit' \
-    "queue q queue-type=quorum $to=q.dlq" 'queue q.dlq' 'policy p ^q$ delivery-limit=5'
+declines 'a policy for new quorum buckets' "policy 'p' would drop its retries by max-length" \
+    'queue q queue-type=quorum' "$wait" 'policy p retry max-length=10'
 declines 'a full queue with retries' 'it dead-letters messages when it is full' \
     "queue q max-length=10 $to=q.dlq" 'queue q.dlq' "$wait"
 declines 'a safer dead-letter queue' 'its retries or dead letters would move from a quorum' \
@@ -476,16 +483,64 @@ queue invoices-dlq
 binding events paid invoices
 END
 
-# --- the name of lilyq's policies ----------------------------------------------
+# --- the keys of lilyq's policies ------------------------------------------------
 
-"$lilyq" plan -q --fail-on never -o definitions --policy-name shop orders.ini >named.json
-import named.json
-has "$out" $'\n[broker]\npolicy_name = shop\n' "the name of lilyq's policies is kept"
-cp "$out_file" named.ini
-run "$lilyq" diff --definitions named.json named.ini
-exits 0 'so that the file plans those that exist'
-import named.json --queue orders.created
-hasnt "$out" policy_name 'unless they are those of other entries'
+# deployed FILTER [OPTION...]: deployed.json is orders.ini, planned with these
+# options and edited by jq.
+deployed() {
+    local -r filter=$1
+    shift
+    "$lilyq" plan -q --fail-on never -o definitions "$@" orders.ini |
+        jq "def all(priority; keys): {vhost: \"/\", name: \"all\", pattern: \".*\",
+                \"apply-to\": \"queues\", priority: priority, definition: keys};
+            $filter" >deployed.json
+}
+
+# carries NAME STATUS KEYS [OPTION...]: the import of deployed.json has these
+# lines in [broker]. It exits with STATUS, and so does diff of its file.
+carries() {
+    local -r name=$1 expected=$2 keys=$3
+    shift 3
+    import deployed.json "$@"
+    exits "$expected" "$name: the status of import"
+    is "$(sed -n '/^\[broker\]$/,/^$/{/^[a-z]/p}' <<<"$out")" "$keys" "$name: the keys"
+    local -r said=$err
+    cp "$out_file" carried.ini
+    if (($# == 0)); then
+        run "$lilyq" diff --definitions deployed.json carried.ini
+        exits "$expected" "$name: the status of diff"
+    fi
+    err=$said
+}
+
+all_keys=(--priority 5 --dlq-delivery-limit 900 --dlq-retention 36h)
+all_lines=$'policy_priority = 5\ndlq_delivery_limit = 900\ndlq_retention = 36h'
+deployed . "${all_keys[@]}"
+carries 'entry policies' 0 "$all_lines"
+deployed '.policies[].name |= sub("lilyq-(?<kind>.*?):.*"; "lilyq-shop-\(.kind)")' "${all_keys[@]}"
+carries 'former policies' 0 "$all_lines"
+deployed '.policies += [all(4; {"max-length": 99999})]' "${all_keys[@]}"
+carries 'a displaced policy' 0 "$all_lines"
+
+deployed '.policies[] |= (.priority = 5 | .definition["message-ttl"] = 86400000)
+    | .policies += [all(4; {"message-ttl": 86400000})]'
+carries 'a repeated policy' 3 ''
+has "$err" "by policy 'all', plan does not set it" 'whose TTL is drift, and no retention'
+deployed '.policies += (.policies | map(select(.name | test("dlq")) | .name = "lilyq-dlq"
+    | .definition["message-ttl"] = 1000)) | (.policies[] | select(.name | test("dlq:"))).priority = 1'
+carries 'an outranked former policy' 0 ''
+
+deployed 'del(.policies[] | select(.name | test("dlq-classic")))' --dlq-retention 7d
+carries 'a retention of one entry' 3 ''
+has "$err" "'invoices; sent' has 'dlq_retention = 7d', but not all entries do" 'a warning names it'
+has "$(<carried.ini)" "# 'invoices; sent' has 'dlq_retention = 7d'" 'and so does the file'
+carries 'that entry alone' 0 'dlq_retention = 7d' --queue 'invoices*'
+deployed '.policies[].definition |= if has("message-ttl") then .["message-ttl"] = 1500 else . end' \
+    --dlq-retention 7d
+carries 'a retention that no file can have' 3 ''
+has "$err" "'dlq_retention' cannot be 1500ms" 'a warning names that too'
+deployed '.policies = []'
+carries 'missing policies' 3 ''
 
 # --- what cannot be imported ---------------------------------------------------
 
@@ -523,8 +578,8 @@ exits 0 'but imports a part of it'
 refuses 'a vhost without queues' "none.json: vhost '/' has no queues" --definitions none.json
 refuses 'a vhost that is not there' "orders.json: document must have the virtual host 'shop', but is about others, such as '/': choose one with '--vhost'" \
     --definitions orders.json --vhost shop
-head -c 1000 orders.json >cut.json
-refuses 'a truncated export' "cut.json:11:14: premature end of input" --definitions cut.json
+printf '{\n  "queues": [\n    {"name": "ord' >cut.json
+refuses 'a truncated export' "cut.json:3:14: premature end of input" --definitions cut.json
 jq 'del(.bindings)' orders.json >part.json
 refuses 'an export without bindings' "part.json: definitions must have 'bindings' to import from them" \
     --definitions part.json

@@ -75,7 +75,8 @@ enum lilyq_status lilyq_import(struct lilyq *run,
             &(struct lq_diff_request){
                 .wanted = &run->wanted,
                 .source =
-                    &(struct lilyq_source){.definitions = source->definitions},
+                    &(struct lilyq_source){.definitions = source->definitions,
+                                           .policies = &import.policies},
                 .live = &live,
                 .partial_input = run->imports_part},
             &out->drift);

@@ -6,7 +6,6 @@
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
-#include "core/policy/own_policies.h"
 #include "plan/entries/ini_routes.h"
 #include "plan/entries/value.h"
 #include "plan/v2/backoff.h"
@@ -361,32 +360,6 @@ static struct lq_queue_limits set_greatest(struct lq_import *import,
     return most;
 }
 
-/* Notes what sync must be told about the policies of the entry's queues. */
-static void note_policies(struct lq_import_entry *entry,
-                          const struct lq_station *station,
-                          const struct lq_queue_graph *graph)
-{
-    static const char *const suffixes[] = {LQ_DEAD_LETTER_QUEUE_SUFFIX, "",
-                                           LQ_IMPORT_SOME_BUCKET};
-    const size_t count =
-        lq_queue_is(station->node, "quorum") ? LQ_COUNT_OF(suffixes) : 1;
-
-    for (size_t i = 0; i < count; ++i) {
-        const struct lq_queue_facts facts =
-            lq_import_facts(graph, station, suffixes[i]);
-        const struct lq_live_policy *const policy =
-            facts.in_force.policy.policy;
-
-        entry->has_expiring_dlq |=
-            i == 0 && lq_setting_of(&facts, "x-message-ttl").policy;
-        if (count > 1 && policy && policy->priority >= entry->priority &&
-            policy->priority < UINT16_MAX &&
-            !lq_has_prefix(policy->name, LQ_OWN_POLICY_PREFIX)) {
-            entry->priority = (unsigned)policy->priority + 1;
-        }
-    }
-}
-
 static void add_entry(struct lq_import *import,
                       const struct lq_station *station,
                       const struct lq_queue_graph *graph, struct lq_map *used)
@@ -401,7 +374,9 @@ static void add_entry(struct lq_import *import,
     set_source(import, entry, station, graph, used);
     lq_import_set_main(entry, station->node->queue);
     set_by_policy(entry, station);
-    note_policies(entry, station, graph);
+    const struct lq_queue_facts dlq =
+        lq_import_facts(graph, station, LQ_DEAD_LETTER_QUEUE_SUFFIX);
+    entry->has_expiring_dlq = lq_setting_of(&dlq, "x-message-ttl").policy;
     const struct lq_queue_limits bucket = set_greatest(
         import, entry, LQ_RETRY_BUCKET_MAX_MESSAGES, station->waits);
     const struct lq_queue_limits dead =

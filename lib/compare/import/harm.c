@@ -124,10 +124,10 @@ static const char *find_setting(const struct lq_queue_graph *graph,
     for (size_t i = 0; i < LQ_COUNT_OF(keys); ++i) {
         const struct lq_setting setting = lq_setting_of(&node->facts, keys[i]);
 
-        /* lilyq's policy takes the place of that of a quorum queue */
+        /* lilyq's policy displaces one below 0, and repeats any other */
         if (setting.source == LQ_SET_BY_ARGUMENT ||
             (setting.source == LQ_SET_BY_POLICY &&
-             lq_queue_is(node, "quorum"))) {
+             setting.policy->priority < 0 && lq_queue_is(node, "quorum"))) {
             return lq_format(graph->arena, "an entry has no key for its %s",
                              keys[i] + 2);
         }
@@ -229,8 +229,7 @@ const char *lq_import_harm(const struct lq_queue_graph *graph,
 
     why = why ? why : find_setting(graph, node);
     why = why ? why : find_policy(graph, station, false);
-    /* lilyq's policy takes the place of that of a quorum bucket */
-    if (!why && retries && !lq_queue_is(node, "quorum")) {
+    if (!why && retries) {
         why = find_policy(graph, station, true);
     }
     if (why || !lq_queue_is(node, "classic")) {

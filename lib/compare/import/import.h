@@ -4,6 +4,7 @@
 
 #include "core/policy/in_force.h"
 #include "core/state/live.h"
+#include "lilyq.h"
 
 /* A value of an entry as INI has it; `text` NULL: the default. */
 struct lq_import_value {
@@ -20,7 +21,6 @@ struct lq_import_entry {
     const char *obstacle;     /* why v2 cannot have it; NULL: it can */
     bool has_small_dlq;       /* it holds less than a bucket */
     bool has_expiring_dlq;    /* by a policy, no sooner than so far */
-    unsigned priority;        /* with which lilyq's policies win */
     size_t buckets;           /* that it plans, unless there is an obstacle */
 };
 
@@ -30,6 +30,8 @@ struct lq_import {
     struct lq_array entries; /* struct lq_import_entry *, by name */
     struct lq_array remarks; /* const char *: about what has no entry */
     size_t obstacles;        /* entries that have one */
+    struct lilyq_policy_options policies; /* the keys of [broker] */
+    struct lq_array disagreements; /* const char *: what those keys miss */
 };
 
 /*

@@ -1,5 +1,6 @@
 #include "compare/import/read.h"
 
+#include "compare/import/policies.h"
 #include "core/base/text.h"
 #include "plan/entries/load.h"
 
@@ -74,8 +75,14 @@ enum lq_status lq_import_read(const struct lq_live *live,
             live->vhost, lq_counted(diags->arena, live->queues.count, "queue"));
     }
     const char *const missing = queues ? lq_import_select(out, queues) : NULL;
-    return missing
-               ? lq_error(diags, &place,
-                          "no queue '%s' has retries or dead letters", missing)
-               : expect_room(diags, out);
+    if (missing) {
+        return lq_error(diags, &place,
+                        "no queue '%s' has retries or dead letters", missing);
+    }
+    lq_import_policies(out);
+    for (size_t i = 0; i < out->disagreements.count; ++i) {
+        lq_warning(diags, &place, "%s",
+                   (const char *)lq_array_pointer(&out->disagreements, i));
+    }
+    return expect_room(diags, out);
 }

@@ -1,11 +1,10 @@
 #include "compare/import/text.h"
 
+#include "compare/import/policies.h"
 #include "compare/import/sections.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
-#include "core/model/owner_name.h"
 #include "core/model/schema.h"
-#include "core/policy/own_policies.h"
 #include "plan/entries/spelling.h"
 
 #include <string.h>
@@ -134,32 +133,38 @@ static void add_defaults(struct file *file)
     }
 }
 
-static void add_broker(struct file *file)
-{
-    const struct lq_import *const import = file->import;
-    unsigned priority = 0;
-
-    for (size_t i = 0; i < import->entries.count; ++i) {
-        const struct lq_import_entry *const entry = entry_at(import, i);
-
-        if (!entry->obstacle && entry->priority > priority) {
-            priority = entry->priority;
-        }
-    }
-    lq_buffer_add(&file->buffer, priority > 0 ? "\n[broker]\n" : "");
-    if (priority > 0) {
-        lq_buffer_add(&file->buffer,
-                      lq_format(import->arena,
-                                "policy_priority = %u ; above the policies of "
-                                "the quorum queues\n",
-                                priority));
-    }
-}
-
 static void add_comments(struct lq_buffer *buffer, const struct lq_array *texts)
 {
     for (size_t i = 0; i < texts->count; ++i) {
         lq_import_comment(buffer, lq_array_pointer(texts, i));
+    }
+}
+
+static void add_broker(struct lq_buffer *buffer, const struct lq_import *import)
+{
+    const struct lilyq_policy_options *const keys = &import->policies;
+    struct lq_arena *const arena = import->arena;
+
+    if (keys->priority == 0 && keys->dlq_delivery_limit == 0 &&
+        keys->dlq_retention_seconds == 0 && import->disagreements.count == 0) {
+        return;
+    }
+    lq_buffer_add(buffer, "\n[broker]\n");
+    add_comments(buffer, &import->disagreements);
+    if (keys->priority > 0) {
+        lq_buffer_add(
+            buffer, lq_format(arena, "policy_priority = %u\n", keys->priority));
+    }
+    if (keys->dlq_delivery_limit > 0) {
+        lq_buffer_add(buffer, lq_format(arena, "dlq_delivery_limit = %u\n",
+                                        keys->dlq_delivery_limit));
+    }
+    if (keys->dlq_retention_seconds > 0) {
+        lq_buffer_add(
+            buffer,
+            lq_format(arena, "dlq_retention = %s\n",
+                      lq_import_retention_text(
+                          keys->dlq_retention_seconds * INT64_C(1000), arena)));
     }
 }
 
@@ -174,7 +179,7 @@ const char *lq_import_text(const struct lq_import *import)
                       lq_format(import->arena, "imported from %s, vhost '%s'",
                                 live->source,
                                 lq_shown(import->arena, live->vhost)));
-    add_broker(&file);
+    add_broker(&file.buffer, import);
     add_defaults(&file);
     for (size_t i = 0; i < import->entries.count; ++i) {
         const struct lq_import_entry *const entry = entry_at(import, i);
