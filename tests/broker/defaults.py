@@ -10,6 +10,8 @@ from harness import broker, migrations
 from harness.fixture import entry, publish, run_cases
 from harness.program import DRIFT, FAILED, REFUSED, Result
 
+import entry_policies
+
 INVALID = 2
 RESTART = "lose messages that fall due during a restart"
 NO_POLICIES = "[broker]\npolicies = no\n"
@@ -81,11 +83,11 @@ def policies(test):
     return test.vhost.topology().policies
 
 
-def assert_protected(test, queue, prefix="lilyq"):
+def assert_protected(test, queue):
     """Check that lilyq's policies come into force for an entry's main queue and DLQ."""
-    wanted = {queue: f"{prefix}-at-least-once"}
+    wanted = {queue: f"lilyq-at-least-once:{queue}"}
     if broker.version() >= (4, 0):
-        wanted[f"{queue}.dlq.v2"] = f"{prefix}-dlq"
+        wanted[f"{queue}.dlq.v2"] = f"lilyq-dlq:{queue}"
     assert set(wanted.values()) <= set(policies(test)), policies(test)
     broker.wait_until(lambda: wanted.items() <= {
         each["name"]: each.get("policy") for each in test.vhost.totals()}.items(),
@@ -101,8 +103,8 @@ def two_teams_start_with_init(test):
         result = team.deploy()
         assert re.fullmatch(r"lilyq: new: entry '\S+'\nlilyq: created .*\n", result.stderr), result
         assert "created" in result.stdout, result.stdout
-    assert_protected(test, "orders.created", "lilyq-shop")
-    assert_protected(test, "letters.created", "lilyq-mail")
+    assert_protected(test, "orders.created")
+    assert_protected(test, "letters.created")
     before = test.vhost.topology()
     for team in shop, mail:
         team.deploy()
@@ -137,7 +139,7 @@ def without_the_api_its_url_helps(test):
     team.edit(";management_url = .*",
               f"management_url = http://{broker.HOST}:{broker.setting('API_PORT')}")
     team.deploy()
-    assert_protected(test, "orders.created", "lilyq-shop")
+    assert_protected(test, "orders.created")
 
 
 def without_the_api_classic_queues_without_bounds_help(test):
@@ -164,36 +166,22 @@ def without_the_tag_that_tag_helps(test):
     assert "policymaker" in said, said
     test.vhost.put_user(team.user, broker.setting("PASSWORD"), "policymaker")
     team.deploy()
-    assert_protected(test, "orders.created", "lilyq-shop")
+    assert_protected(test, "orders.created")
 
 
-def beside_a_policy_in_the_way_helps(test, remedy):
-    team = Team(test)
-    team.init()
-    test.set_policy(".*", {"max-length": 10**6})
-    said = team.refusal(REFUSED)
-    assert "'theirs'" in said, said
-    assert remedy in said, said
-    if remedy == "policy_priority":
-        team.edit(r"\Z", "policy_priority = 1\n")
-    else:
-        test.set_policy(r"^(?!orders\.)", {"max-length": 10**6})
-    for command in "apply", "diff":
-        team.run(command)
-    assert_protected(test, "orders.created", "lilyq-shop")
-    assert "theirs" in policies(test)
-
-
-def a_second_team_with_the_default_names_sets_its_own(test):
+def a_second_team_leaves_the_policies_of_the_first(test):
     shop, mail = Team(test, text=quorum()), Team(test, "mail", quorum("mail"))
     shop.deploy()
-    said = mail.refusal(REFUSED)
-    assert "set 'policy_name' in [broker]" in said, said
-    mail.edit(r"\Z", "[broker]\npolicy_name = mail\n")
+    first = policies(test)
     mail.deploy()
-    shop.run("diff")
+    assert first.items() <= policies(test).items(), policies(test)
+    both = test.vhost.topology()
+    for team in shop, mail:
+        team.run("sync", "--yes")
+        team.run("diff")
+    assert test.vhost.topology() == both
     assert_protected(test, "jobs")
-    assert_protected(test, "mail", "lilyq-mail")
+    assert_protected(test, "mail")
 
 
 def set_printed_policies(test, team):
@@ -218,7 +206,7 @@ def imported_definitions_are_in_sync_and_keep_dead_letters(test):
     broker.api("POST", f"definitions/{test.vhost.name}",
                json.loads(team.run("plan", "-o", "definitions").stdout))
     before = test.vhost.topology()
-    assert before.policies["lilyq-dlq"][1] == {"delivery-limit": 65535}, before
+    assert before.policies["lilyq-dlq:jobs"][1] == {"delivery-limit": 65535}, before
     assert_protected(test, "jobs")
     for command in ["diff"], ["apply"], ["sync", "--yes"]:
         team.run(*command)
@@ -264,7 +252,7 @@ def a_retention_that_leaves_classic_entries_is_drift(test):
     team.run("apply")
     team.run("diff")
     team.edit("dlq_retention = 1d\n", "")
-    assert "drift remains: policy 'lilyq-dlq-classic'" in team.run("apply").stderr
+    assert "drift remains: policy 'lilyq-dlq-classic:jobs'" in team.run("apply").stderr
     team.run("sync", "--yes", status=DRIFT)
     advice = re.search(r"sync deletes it with '([^']+)'", team.run("diff", status=DRIFT).stdout)
     team.run("sync", "--yes", *advice[1].split())
@@ -365,13 +353,13 @@ def a_list_of_urls_keeps_the_vhost_of_any(test):
 
 
 CASES = [
+    *entry_policies.CASES,
     (two_teams_start_with_init,),
     *[(a_bare_lily_toml_gets_the_policies,)] * (os.environ.get("TOML") != "no"),
     (without_the_api_its_url_helps,),
     (without_the_api_classic_queues_without_bounds_help,),
     (without_the_tag_that_tag_helps,),
-    *((beside_a_policy_in_the_way_helps, remedy) for remedy in ("policy_priority", "exclude")),
-    (a_second_team_with_the_default_names_sets_its_own,),
+    (a_second_team_leaves_the_policies_of_the_first,),
     (policies_no_warns_until_an_administrator_sets_them,),
     (imported_definitions_are_in_sync_and_keep_dead_letters,),
     (an_entry_leaves_a_file_without_an_owner,),

@@ -1,0 +1,288 @@
+"""Cases of defaults.py: the policies of an entry beside other runs and other policies."""
+
+import contextlib
+import itertools
+import json
+import re
+import urllib.parse
+
+import pika
+
+from harness import broker, program, relay, writes
+from harness.fixture import entry, publish
+from harness.program import DRIFT, REFUSED
+
+AT_LEAST_ONCE = {"dead-letter-strategy": "at-least-once"}
+MIRRORS = {"ha-mode": "all", "ha-sync-mode": "automatic"}
+LIMIT = "max-length-bytes"
+LARGE = 2**40  # above the bounds of entry(), so it changes nothing
+BUCKET = "jobs.retry.v2.100ms"
+HELD = 5
+RETENTION = "[broker]\ndlq_retention = 7d\n"
+
+
+def quorum(name="jobs", retries=1):
+    return entry(name, limit=2, queue_type="quorum", retry_attempts=retries,
+                 retry_backoff_millis=100)
+
+
+def policy_path(test, name):
+    return f"policies/{test.vhost.name}/{name}"
+
+
+def set_policy(test, name, pattern, definition, priority=0):
+    broker.api("PUT", policy_path(test, name), {
+        "pattern": pattern, "definition": definition, "priority": priority,
+        "apply-to": "quorum_queues" if broker.version() >= (3, 12) else "queues"})
+
+
+def in_force(test, queue):
+    """Return the name and definition of the policy that outranks all others for a queue."""
+    matching = sorted((each for each in broker.api("GET", f"policies/{test.vhost.name}")
+                       if re.search(each["pattern"].replace(r"\z", r"\Z"), queue)),
+                      key=lambda each: -each["priority"])
+    assert matching, f"{queue} has no policy"
+    assert all(each["priority"] < matching[0]["priority"] for each in matching[1:]), matching
+    return matching[0]["name"], matching[0]["definition"]
+
+
+def assert_at_least_once(test, queues):
+    for queue in queues:
+        assert AT_LEAST_ONCE.items() <= in_force(test, queue)[1].items(), queue
+
+
+def await_policy(test, queue, name):
+    test.vhost.await_totals(
+        lambda queues: any((each["name"], each.get("policy")) == (queue, name) for each in queues),
+        f"the broker reports {name} for {queue}")
+
+
+def held_after(test, former):
+    """Return the bucket's total, once none of it is ready and it is no longer the former one."""
+    found = {}
+
+    def has_changed(queues):
+        found.update(next(each for each in queues if each["name"] == BUCKET))
+        return found.get("messages_ready") == 0 and found.get("messages", former) != former
+
+    test.vhost.await_totals(has_changed, "the bucket has another total")
+    return found["messages"]
+
+
+@contextlib.contextmanager
+def holding_retries(test):
+    """Let the bucket of `jobs` hold retries for a full main queue, and check that they stay."""
+    with contextlib.suppress(pika.exceptions.NackError):
+        for number in itertools.count():
+            publish(test.vhost.channel, number)
+    test.fill(range(HELD), "", BUCKET)
+    test.vhost.await_totals(
+        lambda queues: any((each["name"], each.get("messages"), each.get("messages_ready"))
+                           == (BUCKET, HELD, 0) for each in queues), "the bucket holds the retries")
+    yield
+    # One more shows that the total is not an old one.
+    test.fill([HELD], "", BUCKET)
+    assert held_after(test, HELD) == HELD + 1
+
+
+@contextlib.contextmanager
+def api_through(test, link, *arguments):
+    with relay.Relay(broker.setting("API_PORT"), link, *arguments) as proxy:
+        test.lilyq.ports["API_PORT"] = proxy.port
+        yield
+    del test.lilyq.ports["API_PORT"]
+
+
+def policy_writes(test, text, *command):
+    """Run a command, and return "METHOD NAME" for each of its writes of a policy."""
+    lines = []
+    with api_through(test, writes.Http, lines):
+        test.run(text, *command)
+    return [f"{method} {urllib.parse.unquote(path.rpartition('/')[2])}"
+            for method, path, *_ in map(str.split, lines) if path.startswith("/api/policies/")]
+
+
+def mend(test, text):
+    """Check that there is drift, and that apply ends it. Return what apply says."""
+    test.run(text, "diff", status=DRIFT)
+    said = test.run(text, "apply").stderr
+    test.run(text, "diff")
+    return said
+
+
+def refusal(test, text, *files):
+    """Return what apply says, which like its dry run must leave the vhost as it is."""
+    before = test.vhost.topology()
+    test.run(text, "apply", "--dry-run", *files, status=REFUSED)
+    said = test.run(text, "apply", *files, status=REFUSED).stderr
+    assert test.vhost.topology() == before, said
+    return " ".join(said.split())
+
+
+def overlapping_applies_leave_every_queue_its_policy(test):
+    ours, theirs = quorum(retries=2) + quorum("mail"), quorum(retries=3) + quorum("post")
+    test.run(quorum(), "apply")
+    (test.file.parent / "theirs.ini").write_text(theirs)
+    other, results = program.Lilyq(test.vhost, test.file.parent), []
+
+    def before_a_write(data):
+        if re.match(rb"(PUT|DELETE) /api/policies/", data):
+            assert_at_least_once(test, ["jobs", BUCKET])
+            if not results:
+                results.append(other.run("apply", "--priority", "2", "theirs.ini"))
+
+    with holding_retries(test):
+        # The priority gives each run a reason to write the policy of the bucket.
+        with api_through(test, relay.Watch, before_a_write):
+            test.run(ours, "apply", "--priority", "1")
+        assert results[0].status == 0, results[0]
+        assert_at_least_once(
+            test, [name for name in test.vhost.topology().queues if ".dlq." not in name])
+        for text in ours, theirs:
+            test.run(text, "diff", "--fail-on", "missing,different,shadowed")
+
+
+def one_more_entry_takes_two_writes_of_policies(test):
+    text = RETENTION + quorum() + quorum("mail")
+    test.run(text, "apply")
+    text += quorum("added")
+    written = policy_writes(test, text, "apply")
+    assert sorted(written) == ["PUT lilyq-at-least-once:added", "PUT lilyq-dlq:added"], written
+    written = policy_writes(test, text.replace("attempts = 1", "attempts = 2"), "apply")
+    assert not written, written
+    assert_at_least_once(test, ["jobs.retry.v2.200ms"])
+
+
+def the_default_policy_of_a_provider_is_repeated(test):
+    set_policy(test, "provider", ".*", {LIMIT: LARGE})
+    said = test.run(quorum(), "apply").stderr
+    assert said.count("repeats and outranks 'provider'") == 1, said
+    test.run(quorum(), "diff")
+
+    def assert_repeated(keys):
+        for queue in "jobs", BUCKET:
+            assert in_force(test, queue) == ("lilyq-at-least-once:jobs", keys | AT_LEAST_ONCE)
+
+    assert_repeated({LIMIT: LARGE})
+    assert in_force(test, "jobs.dlq.v2")[1][LIMIT] == LARGE
+    with holding_retries(test):
+        set_policy(test, "provider", ".*", {LIMIT: 2 * LARGE})
+        mend(test, quorum())
+        assert_repeated({LIMIT: 2 * LARGE})
+        broker.api("DELETE", policy_path(test, "provider"))
+        mend(test, quorum())
+        assert_repeated({})
+
+
+def a_policy_for_the_main_queue_alone_gives_a_third(test):
+    key = "consumer-timeout" if broker.version() >= (3, 12) else LIMIT
+    set_policy(test, "team", "^jobs$", {key: 2**31})
+    test.run(quorum(), "apply")
+    test.run(quorum(), "diff")
+
+    def assert_repeated(keys):
+        assert in_force(test, "jobs")[1] == keys | AT_LEAST_ONCE
+        assert in_force(test, BUCKET) == ("lilyq-at-least-once:jobs", AT_LEAST_ONCE)
+
+    assert_repeated({key: 2**31})
+    await_policy(test, "jobs", "lilyq-main:jobs")
+    with holding_retries(test):
+        set_policy(test, "team", "^jobs$", {key: 2**31 + 1})
+        mend(test, quorum())
+        assert_repeated({key: 2**31 + 1})
+        broker.api("DELETE", policy_path(test, "team"))
+        mend(test, quorum())
+        assert_repeated({})
+
+
+def a_sufficient_policy_needs_none_of_lilyq(test, priority):
+    set_policy(test, "theirs", r"^jobs(\.retry\.|$)", AT_LEAST_ONCE, priority)
+    set_policy(test, "letters", r"\.dlq\.", {"delivery-limit": 65535}, priority)
+    for command in ["apply"], ["diff"], ["sync", "--yes"]:
+        written = policy_writes(test, quorum(), *command)
+        assert not written, written
+    await_policy(test, BUCKET, "theirs")
+    broker.api("DELETE", policy_path(test, "theirs"))
+    mend(test, quorum())
+    await_policy(test, BUCKET, "lilyq-at-least-once:jobs")
+
+
+class Mirroring(writes.Http):
+    """Adds mirrors to each policy that may apply to classic queues, as some providers do."""
+
+    def forward(self, side, data):
+        if side == relay.SERVER:
+            relay.Link.forward(self, side, data)
+            return
+        self.pending += data
+        while self.pending and (length := self.take()):
+            request, self.pending = self.pending[:length], self.pending[length:]
+            head, gap, body = request.partition(b"\r\n\r\n")
+            if head.startswith(b"PUT /api/policies/"):
+                policy = json.loads(body)
+                if policy["apply-to"] != "quorum_queues":
+                    policy["definition"].update(MIRRORS)
+                body = json.dumps(policy).encode()
+                head = re.sub(rb"(?im)^(content-length: *)\d+", rb"\g<1>%d" % len(body), head)
+            relay.Link.forward(self, side, head + gap + body)
+
+
+def a_provider_adds_mirrors_to_policies(test):
+    text, lines = RETENTION + quorum() + entry("plain"), []
+    with api_through(test, Mirroring, lines):
+        test.run(text, "apply")
+        test.run(text, "diff")
+        lines.clear()
+        test.run(text, "apply")
+    assert not any("/api/policies/" in line for line in lines), lines
+    assert in_force(test, "plain.dlq.v2")[1] == {**MIRRORS, "message-ttl": 7 * 86400000}
+    assert in_force(test, BUCKET)[1] == AT_LEAST_ONCE
+    await_policy(test, BUCKET, "lilyq-at-least-once:jobs")
+    await_policy(test, "plain.dlq.v2", "lilyq-dlq-classic:plain")
+
+
+def beside_a_policy_for_one_bucket_helps(test, remedy):
+    text = quorum(retries=2)
+    set_policy(test, "theirs", r"\.100ms$", {LIMIT: LARGE})
+    said = refusal(test, text)
+    assert "'theirs' is in force for only some buckets" in said, said
+    assert remedy in said, said
+    assert "own-policy-shadowed" in test.run(text, "diff", "-o", "json", status=DRIFT).stdout
+    if remedy == "policy_priority":
+        text += "[broker]\npolicy_priority = 1\n"
+    else:
+        set_policy(test, "theirs", r"\.retry\.", {LIMIT: LARGE})
+    mend(test, text)
+    assert_at_least_once(test, ["jobs", BUCKET, "jobs.retry.v2.200ms"])
+    assert (LIMIT in in_force(test, BUCKET)[1]) == (remedy != "policy_priority")
+    assert LIMIT not in in_force(test, "jobs")[1]
+
+
+def definitions_cannot_have_the_name_of_an_entry_policy(test):
+    files = "lilyq.ini", "more.json"
+
+    def define(name):
+        policy = {"name": name, "pattern": "^jobs", "apply-to": "queues",
+                  "definition": {LIMIT: LARGE}}
+        (test.file.parent / "more.json").write_text(json.dumps({"policies": [policy]}))
+
+    define("lilyq-at-least-once:jobs")
+    said = refusal(test, quorum(), *files)
+    assert "'lilyq-at-least-once:jobs'" in said, said
+    define("cap")
+    for command in "apply", "diff":
+        test.run(quorum(), command, *files)
+    assert in_force(test, BUCKET) == ("lilyq-at-least-once:jobs", {LIMIT: LARGE, **AT_LEAST_ONCE})
+
+
+CASES = [
+    (overlapping_applies_leave_every_queue_its_policy,),
+    (the_default_policy_of_a_provider_is_repeated,),
+    (a_policy_for_the_main_queue_alone_gives_a_third,),
+    (one_more_entry_takes_two_writes_of_policies,),
+    *((a_sufficient_policy_needs_none_of_lilyq, priority) for priority in (-1, 5)),
+    *[(a_provider_adds_mirrors_to_policies,)] * ((3, 12) <= broker.version() < (4, 0)),
+    *((beside_a_policy_for_one_bucket_helps, remedy)
+      for remedy in ("policy_priority", "every delay")),
+    (definitions_cannot_have_the_name_of_an_entry_policy,),
+]
