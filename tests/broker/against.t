@@ -23,7 +23,7 @@ listed() {
 # diff knows no version here, and before 4.0 apply needs no policy for dead-letter queues.
 findings() {
     jq .findings foretold.json | listed "$1" | if at_least 4.0; then cat; else
-        grep -vx 'policy lilyq-dlq'
+        grep -v '^policy lilyq-dlq:'
     fi
 }
 

@@ -80,7 +80,7 @@ LILYQ_PASSWORD='' LILYQ_URL=$deployer ends '1 .*names differ' \
     'but not on a cluster of another name' "$login@$other" "${policy[@]}"
 
 # The file has no retention, so this policy would be drift from here on.
-api DELETE "policies/$vhost/lilyq-dlq-classic"
+api DELETE "policies/$vhost/lilyq-dlq-classic:q"
 printf '%s\n' '[broker:staging]' "management_url = http://$other" | cat entries.ini - >lilyq.ini
 RABBITMQ_URL=$url run "$lilyq" diff --env staging
 like "$status $err" '^1 .*not the same broker' "an environment that is only an API keeps it"

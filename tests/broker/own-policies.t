@@ -64,40 +64,45 @@ exits 0 'the topology is declared without policies'
 look --no-policies lilyq.ini
 exits 0 'which is as planned for a run that leaves them out'
 has "$err" "; policies were not compared ('--policies')" 'which is told'
-finds 'own-policy-missing lilyq-at-least-once -
-own-policy-missing lilyq-dlq -
-own-policy-missing lilyq-dlq-classic -' 'policies that were never set'
+finds 'own-policy-missing lilyq-at-least-once:k -
+own-policy-missing lilyq-dlq:k -
+own-policy-missing lilyq-dlq-classic:c -' 'policies that were never set'
 mends 'what was never set'
 
-api DELETE "policies/$vhost/lilyq-dlq"
-finds 'own-policy-missing lilyq-dlq -' 'one that was deleted'
+api DELETE "policies/$vhost/lilyq-dlq:k"
+finds 'own-policy-missing lilyq-dlq:k -' 'one that was deleted'
 mends 'what was deleted'
-rewrite lilyq-at-least-once '.pattern = "^k$"'
-rewrite lilyq-dlq '.definition["message-ttl"] = 5000'
-rewrite lilyq-dlq-classic '.priority = 4 | ."apply-to" = "all"'
-finds 'own-policy-different lilyq-at-least-once pattern
-own-policy-different lilyq-dlq message-ttl
-own-policy-different lilyq-dlq-classic apply-to
-own-policy-different lilyq-dlq-classic priority' 'those that were changed'
+rewrite lilyq-at-least-once:k '.pattern = "^k$"'
+rewrite lilyq-dlq:k '.definition["message-ttl"] = 5000'
+rewrite lilyq-dlq-classic:c '.priority = -4 | ."apply-to" = "all"'
+finds 'own-policy-different lilyq-at-least-once:k pattern
+own-policy-different lilyq-dlq:k message-ttl
+own-policy-different lilyq-dlq-classic:c apply-to
+own-policy-different lilyq-dlq-classic:c priority' 'those that were changed'
 run "$lilyq" diff --management-url "$management" --url "$url" "${options[@]}" lilyq.ini
-has "$out" "  ~ policy 'lilyq-dlq': message-ttl is 5000, plan says 604800000 (7 d)
-  ~ policy 'lilyq-dlq-classic': apply-to is 'all', plan says 'queues'" 'in words'
+classic=$(at_least 3.12 && echo classic_queues || echo queues)
+has "$out" "  ~ policy 'lilyq-dlq:k': message-ttl is 5000, plan says 604800000 (7 d)
+  ~ policy 'lilyq-dlq-classic:c': apply-to is 'all', plan says '$classic'" 'in words'
 like "$err" ': lilyq sync .*--dlq-retention 7d' 'with what to do'
 mends 'what was changed'
+rewrite lilyq-dlq:k '.priority = 4'
+finds '' 'a higher priority is no drift'
 
 look lilyq.ini
-is "$(findings)" "$(at_least 4.0 && echo 'own-policy-different lilyq-dlq message-ttl' ||
-    echo 'own-policy-orphaned lilyq-dlq -')
-own-policy-orphaned lilyq-dlq-classic -" 'options that they were not set with are drift'
+is "$(findings)" "$(at_least 4.0 && echo 'own-policy-different lilyq-dlq:k message-ttl' ||
+    echo 'own-policy-orphaned lilyq-dlq:k -')
+own-policy-orphaned lilyq-dlq-classic:c -" 'options that they were not set with are drift'
 
 rule strict '{"pattern":"dlq","priority":5,"apply-to":"queues","definition":{"max-length":100000000}}'
-finds 'own-policy-shadowed lilyq-dlq -
-own-policy-shadowed lilyq-dlq-classic -' 'another policy in their place'
-harden "${options[@]}" lilyq.ini
-exits 4 'which is a conflict for apply'
-options+=(--priority 6)
-mends 'by a greater priority'
+finds 'own-policy-different lilyq-dlq:k priority
+own-policy-different lilyq-dlq:k max-length
+own-policy-different lilyq-dlq-classic:c priority
+own-policy-different lilyq-dlq-classic:c max-length' 'another policy in their place'
+mends 'what was outranked'
 api DELETE "policies/$vhost/strict"
+finds 'own-policy-different lilyq-dlq:k max-length
+own-policy-different lilyq-dlq-classic:c max-length' 'the keys of a deleted policy'
+mends 'what was repeated'
 
 # As lint sees it.
 lint() {
@@ -107,7 +112,7 @@ lint() {
 limit=''
 ! at_least 4.0 || limit='LQ015 '
 is "$(lint --no-policies)" "${limit}LQ033 LQ039" 'lint --no-policies looks at those in force'
-for name in lilyq-at-least-once lilyq-dlq lilyq-dlq-classic; do
+for name in lilyq-at-least-once:k lilyq-dlq:k lilyq-dlq-classic:c; do
     api DELETE "policies/$vhost/$name"
 done
 bare=$(at_least 4.0 && echo 'LQ002 LQ016 LQ015' || echo LQ002)
@@ -140,8 +145,8 @@ api DELETE "operator-policies/$vhost/limit"
 
 # Where they cannot be seen.
 run "$lilyq" diff -o json --url "$url" lilyq.ini
-is "$(findings | grep own-policy)" 'own-policy-unverified lilyq-at-least-once -
-own-policy-unverified lilyq-dlq -' 'over AMQP they are unverified'
+is "$(findings | grep own-policy)" 'own-policy-unverified lilyq-at-least-once:* -
+own-policy-unverified lilyq-dlq:* -' 'over AMQP they are unverified'
 
 no_password_shown
 done_testing

@@ -11,16 +11,20 @@ sed '/^\[queue:K/i # lilyq:ignore LQ044 that is its name' \
     "$root/tests/data/plan/quorum/input.ini" >"$input"
 options=(--broker-version "$release" --dlq-retention 7d)
 print_plan "$input" >plan.json
+# One for each dead-letter queue, and one for each quorum main queue.
+count=$(jq '[.queues[] | select(.role == "dead_letter" or
+    .role == "main" and .arguments["x-queue-type"] == "quorum")] | length' plan.json)
 
 # are_in_force NAME: each queue of $vhost has the policy that it should have. The
 # API tells only some seconds later.
 are_in_force() {
     jq -r '.queues[]
         | (.arguments["x-queue-type"] == "quorum") as $quorum
+        | (.name | sub("\\.(dlq\\.v2|retry\\.v2\\.[0-9]+ms)$"; "")) as $entry
         | .name + "\t" + (if .role != "dead_letter" then
-              if $quorum then "lilyq-at-least-once" else "" end
-          elif $quorum then "lilyq-dlq"
-          else "lilyq-dlq-classic" end)' plan.json | LC_ALL=C sort >want
+              if $quorum then "lilyq-at-least-once:" + $entry else "" end
+          elif $quorum then "lilyq-dlq:" + $entry
+          else "lilyq-dlq-classic:" + $entry end)' plan.json | LC_ALL=C sort >want
     node_ctl list_queues -q -p "$vhost" --no-table-headers name policy \
         >listed 2>ctl.err
     # newer Erlangs write Latin-1 in the C locale
@@ -48,8 +52,8 @@ rabbitmqctl() {
 }
 # shellcheck source=/dev/null
 . ./commands.sh >ctl.out 2>&1
-is "$(api GET "policies/$vhost" | jq -S .)" "$("$lilyq" policies -q \
-    --vhost "$vhost" "${options[@]}" "$input" | jq -S .policies)" \
+is "$(api GET "policies/$vhost" | jq -S 'sort_by(.name)')" "$("$lilyq" policies -q \
+    --vhost "$vhost" "${options[@]}" "$input" | jq -S '.policies | sort_by(.name)')" \
     'commands set what the JSON says'
 are_in_force 'they are in force for just the queues that they are for'
 stays_equivalent 'a policy set by a command'
@@ -77,9 +81,9 @@ management=http://127.0.0.1:$BROKER_API_PORT
 harden() {
     apply --policies --management-url "$management" "$@"
 }
-# results: the ending, and what became of each policy, in the last JSON report.
+# results: the ending, the number of policies and what became of them, in the last JSON report.
 results() {
-    jq -c '[.ending] + [.policies[] | .result]' "$out_file"
+    jq -c '[.ending, (.policies | length)] + ([.policies[].result] | unique)' "$out_file"
 }
 valid() {
     cp "$out_file" report.json
@@ -119,31 +123,31 @@ run "$lilyq" diff --policies --management-url "$management" --url "$url" "${owne
 exits 0 'names that were never declared are no drift'
 run "$lilyq" sync --yes --policies --management-url "$management" --url "$url" "${owned[@]}" former.ini
 exits 0 'a sync of the former file ends in sync'
-is "$(api GET "policies/$vhost" | jq -S .)" "$("$lilyq" policies -q \
-    --vhost "$vhost" "${options[@]}" former.ini | jq -S .policies)" \
-    'and takes the names out of the patterns'
+is "$(api GET "policies/$vhost" | jq -S 'sort_by(.name)')" "$("$lilyq" policies -q \
+    --vhost "$vhost" "${options[@]}" former.ini | jq -S '.policies | sort_by(.name)')" \
+    'and deletes the policies of entries without a queue'
 
 new_vhost
 before
 harden --dry-run --dlq-retention 7d "$input" -o json
 exits 3 'a dry run says that policies are to be set'
-is "$(results)" '["dry_run","pending","pending","pending"]' 'as pending'
+is "$(results)" "[\"dry_run\",$count,\"pending\"]" 'as pending'
 valid 'in a report as its schema says'
 is_as_before 'and sets none'
 harden --dlq-retention 7d "$input" -o json
 exits 0 'they are set with all else'
-is "$(results)" '["applied","created","created","created"]' 'as created'
-has "$err" 'created 4 exchanges, 25 queues, 25 bindings, set 3 policies on ' \
+is "$(results)" "[\"applied\",$count,\"created\"]" 'as created'
+has "$err" "created 4 exchanges, 25 queues, 25 bindings, set $count policies on " \
     'which is summed up'
 valid 'in a report as its schema says'
-is "$(api GET "policies/$vhost" | jq -S .)" "$("$lilyq" policies -q \
-    --vhost "$vhost" "${options[@]}" "$input" | jq -S .policies)" \
+is "$(api GET "policies/$vhost" | jq -S 'sort_by(.name)')" "$("$lilyq" policies -q \
+    --vhost "$vhost" "${options[@]}" "$input" | jq -S '.policies | sort_by(.name)')" \
     'just those that are printed, for the version learnt from the broker'
 are_in_force 'and they are in force'
 before
 harden --dlq-retention 7d "$input"
 exits 0 'a second run'
-has "$err" 'nothing to do: 4 exchanges, 25 queues, 25 bindings, 3 policies in place on ' \
+has "$err" "nothing to do: 4 exchanges, 25 queues, 25 bindings, $count policies in place on " \
     'finds nothing to do'
 hasnt "$out" updated 'and updates nothing'
 is_as_before 'nor does it change anything'
@@ -153,54 +157,64 @@ is "$out" '' 'and has nothing to say of them'
 
 harden --dlq-retention 7d --priority 4 --dry-run "$input"
 exits 3 'another priority is to be set'
-has "$out" "+ policy 'lilyq-dlq': differs in priority" 'which a dry run tells'
+has "$out" "+ policy 'lilyq-dlq:orders.created': differs in priority" 'which a dry run tells'
 is_as_before 'and does not set'
 harden --dlq-retention 7d --priority 4 "$input" -o json
-is "$(results)" '["applied","updated","updated","updated"]' 'what differs is updated'
+is "$(results)" "[\"applied\",$count,\"updated\"]" 'what differs is updated'
 valid 'in a report as its schema says'
-is "$(api GET "policies/$vhost" | jq -c '[.[].priority]')" '[4,4,4]' \
+is "$(api GET "policies/$vhost" | jq -c '[.[].priority] | unique')" '[4]' \
     'to what was asked for'
 harden "$input" --priority 4
 exits 0 'what is no longer wanted stays'
-has "$err" "policy 'lilyq-dlq-classic' is no longer wanted, but stays in force until you delete it" \
+like "$err" "policy 'lilyq-dlq-classic:[^']+' is no longer wanted, but stays in force until you delete it" \
     'with a warning'
-is "$(api GET "policies/$vhost" | jq length)" 3 'and is not deleted'
+is "$(api GET "policies/$vhost" | jq length)" "$count" 'and is not deleted'
 harden --priority 4 --dlq-retention 7d --dlq-delivery-limit 7 "$input"
 run "$lilyq" diff --no-policies --management-url "$management" --url "$url" "$input"
 exits 0 'diff takes no limit of deliveries for drift that was asked for'
 
-
-# Another policy in the way.
-ok 'a policy of somebody else' api PUT "policies/$vhost/strict" \
-    '{"pattern":"dlq","priority":5,"apply-to":"queues","definition":{"max-length":9}}'
+# Other policies for the same queues.
+# rule NAME PRIORITY LIMIT
+rule() {
+    api PUT "policies/$vhost/$1" "{\"pattern\": \"dlq\", \"priority\": $2,
+        \"apply-to\": \"queues\", \"definition\": {\"max-length\": $3}}" ||
+        bail_out "no policy $1"
+}
+# Prints the priorities and limits of lilyq's policies for dead-letter queues.
+of_dlqs() {
+    api GET "policies/$vhost" | jq -c 'map(select(.name | startswith("lilyq-dlq")) |
+        [.priority, .definition["max-length"]]) | unique'
+}
+new_vhost # no queue can tell which policy wins a tie
+rule strict 5 900000000
+rule rival 5 800000000
 before
 harden --dlq-retention 7d --priority 4 "$input" -o json
-exits 4 'of a higher priority is a conflict'
+exits 4 'a tie between two policies to repeat is a conflict'
 is "$(jq -c '.ending' "$out_file")" '"conflict"' 'by the report'
-has "$err" "the policy 'strict' of priority 5 would be in force for queue " \
-    'it is told which'
+like "$err" "policy '(strict|rival)' may be in force or not.*give different priorities" \
+    'which names one, and a remedy'
 valid 'in a report as its schema says'
 is_as_before 'and nothing is written'
-harden --dlq-retention 7d --priority 5 "$input"
-exits 4 'one of the same priority is a conflict'
-is_as_before 'and nothing is written'
-harden --dlq-retention 7d --priority 5 --dry-run "$input"
+harden --dlq-retention 7d --priority 4 --dry-run "$input"
 exits 4 'which a dry run finds as well'
+rule rival 4 800000000
+harden --dlq-retention 7d --priority 4 "$input"
+is "$status $(of_dlqs)" '0 [[6,900000000]]' 'with different priorities, the higher one is repeated'
+is "$(grep -c "repeats and outranks 'strict'" <<<"$err")" 1 'which one line says'
+are_in_force "and lilyq's policies are in force"
+harden --dlq-retention 7d --priority 5 "$input"
+is "$status $(of_dlqs)" '0 [[6,900000000]]' "a policy of lilyq's priority is repeated too"
 harden --dlq-retention 7d --priority 6 "$input"
-exits 0 'but none of a lower priority'
+is "$status $(of_dlqs)" '0 [[6,null]]' 'but none of a lower priority'
 
 # Two topologies in a virtual host.
 sed -E 's/^(\[queue:|exchange_name = |dead_letter_exchange = )/&other./' "$input" >other.ini
-before
-harden --priority 6 other.ini
-exits 4 'the policies of another topology are not taken over'
-has "$err" "which the plan does not have; set 'policy_name' in [broker] if the queue belongs to another topology" \
-    'which is told'
-is_as_before 'and nothing is written'
-harden --priority 6 --policy-name other other.ini
-exits 0 'but they can have names of their own'
+harden --priority 6 --dlq-retention 7d other.ini
+is "$status $(api GET "policies/$vhost" | jq length)" "0 $((2 * count + 2))" \
+    'another topology gets policies of its own'
 harden --priority 6 --dlq-retention 7d "$input"
-has "$err" 'nothing to do' 'and both stay'
+has "$err" 'nothing to do' 'and those of the first stay'
 
 # Who may not set them.
 new_vhost
@@ -255,7 +269,7 @@ isnt "$(api GET "policies/$vhost" | jq length)" 1 'and they are there'
 
 # --- large ----------------------------------------------------------------------------
 
-# Names that have little in common make patterns long.
+# Long names make long patterns, and long names of policies.
 {
     sed -n '/^\[defaults\]/,/^$/p' "$input"
     awk 'BEGIN {
@@ -270,8 +284,7 @@ isnt "$(api GET "policies/$vhost" | jq length)" 1 'and they are there'
 } >large.ini
 new_vhost
 "$lilyq" policies -q --vhost "$vhost" "${options[@]}" large.ini >policies.json
-ok 'a large topology needs several policies of a kind' \
-    test "$(jq '.policies | length' policies.json)" -gt 10
+is "$(jq '.policies | length' policies.json)" 240 'each of 120 entries has two policies'
 ok 'and the broker takes all of them' \
     api POST definitions "$(<policies.json)"
 is "$(api GET "policies/$vhost" | jq length)" "$(jq '.policies | length' \

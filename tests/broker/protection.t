@@ -6,11 +6,6 @@
 
 management=(--management-url "http://127.0.0.1:$BROKER_API_PORT")
 
-# The name is long, so that few such entries fit in one pattern.
-filler() {
-    queue "$(sha512sum <<<"$1" | cut -c1-128)" 'queue_type = quorum'
-}
-
 name=$(printf 'q%.0s' {1..150})
 bucket=$name.retry.v2.200ms
 
@@ -33,36 +28,34 @@ policies_of_bucket() {
         '.[] | select(.pattern as $pattern | $name | test($pattern)).name'
 }
 
-for i in {1..6}; do filler "$i"; done >six.ini
-filler 7 >seventh.ini
+queue other 'queue_type = quorum' >other.ini
+queue added 'queue_type = quorum' >added.ini
 ours quorum 2 >old.ini
 ours quorum 1 >fewer.ini
 ours classic 1 >classic.ini
-other=$(sed -n '1s/^\[queue:\(.*\)\]/\1/p' six.ini)
 
 # Only the other entry is applied, so that the bucket's target stays missing.
 update() {
-    apply -q --policies "${management[@]}" --only "$other" six.ini "$@"
+    apply -q --policies "${management[@]}" --only other other.ini "$@"
 }
 
 new_vhost
-apply -q --policies "${management[@]}" --only "$name" six.ini old.ini
+apply -q --policies "${management[@]}" --only "$name" other.ini old.ini
 ((status == 0)) || bail_out "cannot apply: $err"
 api DELETE "queues/$vhost/$name"
 publish 1
 holds 1 'a bucket holds a message for its missing target'
-is "$(policies_of_bucket)" lilyq-at-least-once 'under the first policy'
+is "$(policies_of_bucket)" "lilyq-at-least-once:$name" "under its entry's policy"
 
-update seventh.ini old.ini
+update added.ini old.ini
 exits 0 'another entry is added'
-is "$(policies_of_bucket)" lilyq-at-least-once-2 \
-    'which moves the bucket to the second policy, and leaves no temporary one'
-update seventh.ini fewer.ini
+is "$(policies_of_bucket)" "lilyq-at-least-once:$name" 'which leaves the bucket that policy'
+update added.ini fewer.ini
 exits 0 'the plan drops the bucket'
-update seventh.ini classic.ini
+update added.ini classic.ini
 exits 0 'the plan makes the entry classic'
-run "$lilyq" diff --policies --url "$url" "${management[@]}" --only "$other" \
-    six.ini seventh.ini classic.ini
+run "$lilyq" diff --policies --url "$url" "${management[@]}" --only other \
+    other.ini added.ini classic.ini
 hasnt "$out" "policy 'lilyq-" 'diff agrees with these policies'
 publish 1
 holds 2 'the bucket has kept that message'
@@ -74,5 +67,12 @@ api PUT "policies/$vhost/archive" '{"pattern": "dlq", "priority": -1, "definitio
 apply --policies --dlq-retention 1d "${management[@]}" plain.ini
 exits 4 "another policy's at-least-once is not displaced"
 has "$err" 'which discards held messages' 'for that reason'
+has "$err" "give it at least the priority of 'policy_priority'" 'and with a remedy'
+api PUT "policies/$vhost/archive" "$(api GET "policies/$vhost/archive" | jq '.priority = 0')"
+apply --policies --dlq-retention 1d "${management[@]}" plain.ini
+is "$status $(api GET "policies/$vhost/lilyq-dlq:$name" | jq -r '.definition["dead-letter-strategy"]')" \
+    '0 at-least-once' 'after which that policy is repeated'
+run "$lilyq" diff --dlq-retention 1d --url "$url" "${management[@]}" plain.ini
+hasnt "$status $out" 'lilyq-dlq' 'and diff agrees'
 
 done_testing

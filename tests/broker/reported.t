@@ -46,9 +46,9 @@ ra restart_server
 compare
 if [[ $(api GET "queues/$vhost/q.dlq.v2" | jq .delivery_limit) == 50 ]]; then
     like "$status $out" '^3 .*policy-not-in-force' 'a limit that the queue missed is drift'
-    policy=$(api GET "policies/$vhost/lilyq-dlq")
-    api PUT "policies/$vhost/lilyq-dlq" "$(jq '.priority += 1' <<<"$policy")"
-    api PUT "policies/$vhost/lilyq-dlq" "$policy"
+    policy=$(api GET "policies/$vhost/lilyq-dlq:q")
+    api PUT "policies/$vhost/lilyq-dlq:q" "$(jq '.priority += 1' <<<"$policy")"
+    api PUT "policies/$vhost/lilyq-dlq:q" "$policy"
     compare
     exits 0 'the advice puts it in force'
 else

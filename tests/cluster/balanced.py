@@ -112,7 +112,7 @@ def applies_through_a_node_that_lags(test):
         test.run(entry(queue_type="quorum", retry_attempts=0), "apply", "--policies", *api_of(1))
     evaluate(1, f"""{{ok, Queue}} = rabbit_amqqueue:lookup(
         rabbit_misc:r(<<"{test.vhost.name}">>, queue, <<"jobs">>)),
-        <<"lilyq-at-least-once">> = rabbit_policy:name(Queue).""")
+        <<"lilyq-at-least-once:jobs">> = rabbit_policy:name(Queue).""")
 
 
 def rolls_back_while_the_api_lags(test):

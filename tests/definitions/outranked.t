@@ -352,23 +352,20 @@ on_broker apply lilyq.ini
 { cat lilyq.ini && queue new; } >both.ini
 on_broker apply both.ini # apply refuses to declare the queue of a rename
 on_broker apply renamed.ini
-is "$status $(retention two.dlq.v2)" '0 lilyq-dlq-classic' "apply leaves a renamed entry's DLQ its retention"
+is "$status $(retention two.dlq.v2)" '0 lilyq-dlq-classic:two' "apply leaves a renamed entry's DLQ its retention"
 new_vhost
 on_broker apply lilyq.ini
 { queue one 'queue_type = quorum' && queue two 'queue_type = quorum' && printf %b "$keeps"; } >quorum.ini
 on_broker sync --yes --only one quorum.ini
-is "$status $(retention two.dlq.v2)" '0 lilyq-dlq-classic' "and '--only' a DLQ that is still classic"
+is "$status $(retention two.dlq.v2)" '0 lilyq-dlq-classic:two' "and '--only' a DLQ that is still classic"
 on_broker diff --only one quorum.ini
 exits 0 'diff agrees'
 on_broker sync --yes quorum.ini
-is "$status $(retention two.dlq.v2)" '0 lilyq-dlq' 'a full sync ends that policy'
+is "$status $(retention two.dlq.v2)" '0 lilyq-dlq:two' 'a full sync ends that policy'
 pika 'channel.basic_publish("", "two.dlq.v2", "waits")'
-on_broker migrate --dry-run -o json lilyq.ini
-if at_least 4.0; then
-    has "$out" "move into queue 'two.dlq.v2' get no TTL" 'a DLQ that becomes classic gets its retention late'
-    hasnt "$out" "'one.dlq.v2' get no TTL" 'which does not matter if it is empty'
-else
-    hasnt "$out" 'get no TTL' 'a DLQ that becomes classic keeps its retention'
-fi
+on_broker sync --yes lilyq.ini
+is "$status $(retention two.dlq.v2)" '0 lilyq-dlq-classic:two' 'a DLQ that becomes classic keeps its retention'
+hasnt "$out$err" 'get no TTL' 'also for the messages that move'
+ok 'which arrive' pika 'assert channel.basic_get("two.dlq.v2")[2] == b"waits"'
 
 done_testing

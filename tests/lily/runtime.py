@@ -2,7 +2,6 @@
 
 import json
 import random
-import re
 import sys
 import uuid
 
@@ -134,19 +133,17 @@ def policies_in_force(service):
 
 def a_newcomer_needs_no_option(service, files):
     service.write(lily.entry(queue_type="quorum", retry_attempts=2, retry_backoff_millis=100))
-    prefix = "lilyq"
     if files == "with init":
         service.ini.write_text(service.lilyq("init").stdout)
-        prefix += "-" + re.search(r"(?m)^policy_name = (.+)", service.ini.read_text())[1]
     for command in "plan", "apply":
         result = service.lilyq(command)
         assert "warning" not in result.stderr, str(result)
     service.lilyq("diff")
 
     sources = [lily.CREATED, *(f"{lily.CREATED}.retry.v2.{delay}ms" for delay in (100, 200))]
-    expected = dict.fromkeys(sources, (f"{prefix}-at-least-once", "at-least-once"))
+    expected = dict.fromkeys(sources, (f"lilyq-at-least-once:{lily.CREATED}", "at-least-once"))
     if broker.version() >= (4, 0):  # older ones have no default delivery limit
-        expected[DLQ] = f"{prefix}-dlq", None
+        expected[DLQ] = f"lilyq-dlq:{lily.CREATED}", None
     service.wait_until(lambda: expected.items() <= {
         queue: (name, keys.get("dead-letter-strategy"))
         for queue, (name, keys) in policies_in_force(service).items()}.items(),

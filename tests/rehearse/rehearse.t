@@ -96,10 +96,15 @@ fails quorum 'but quorum queues do' \
     "retry after 1000 ms: full queue 'orders.retry.v2.1000ms' takes new messages" \
     "dead letters: full queue 'orders.dlq.v2' takes new messages" \
     "cause: queue 'orders.retry.v2.1000ms': overflow is 'drop-head' by policy 'drop', plan says 'reject-publish'"
-has "$err" 'apply will refuse policy' "as lilyq's policies cannot be set beside that one"
+hasnt "$err" 'apply will refuse policy' "as lilyq's policies repeat that one"
 rehearse quorum.ini --priority 1 --dlq-retention 7d
-exits 0 'unless the policies of the plan come first'
+exits 0 'unless they displace it'
 api DELETE "policies/$vhost/drop"
+
+set_policy policies single '4000ms$' '{"max-length":100000}'
+rehearse quorum.ini
+has "$err" 'apply will refuse policy' "lilyq's policies cannot repeat one for a single bucket"
+api DELETE "policies/$vhost/single"
 
 set_policy policies gone orders '{"expires":600000}'
 fails classic 'a policy that deletes queues later is found' \
