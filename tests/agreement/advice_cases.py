@@ -50,9 +50,10 @@ def await_count(test, name, field, count):
                       f"the API shows {count} {field} of {name}")
 
 
-def promises_nothing_for_outranked_policies(test):
-    broker.api("PUT", f"policies/{test.vhost.name}/theirs",
-               {"pattern": ".*", "priority": 1, "definition": {"max-length": 99999}})
+def promises_nothing_for_a_tie_of_policies(test):
+    for name, limit in ("theirs", 99999), ("others", 88888):
+        broker.api("PUT", f"policies/{test.vhost.name}/{name}",
+                   {"pattern": ".*", "priority": 1, "definition": {"max-length": limit}})
     plan = entry(queue_type="quorum")
     assert_refused(test, advised(test, plan, "diff"), "'theirs'")
 
@@ -314,7 +315,7 @@ def agrees_with_sync_about_a_neighbour(test, owners, key):
 
 if __name__ == "__main__":
     sys.exit(run_cases([
-        (promises_nothing_for_outranked_policies,),
+        (promises_nothing_for_a_tie_of_policies,),
         *((case, *run) for run in (("diff", 3), ("apply", 4))
           for case in (promises_nothing_for_a_backlog_that_does_not_fit,
                        promises_nothing_for_a_policy_that_drops_messages,

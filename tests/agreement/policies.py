@@ -30,8 +30,7 @@ def run_with_kills(test, words, log):
 
     def watch(data):
         if re.match(rb"(PUT|DELETE) /api/policies/", data):
-            # A run that resumes an update writes the policy's copy again, which is no progress.
-            if any(not re.match(rb"PUT \S*-1\d{5} ", each) for each in writes):
+            if writes:
                 test.lilyq.process.kill()
                 raise ConnectionAbortedError
             writes.append(data)
@@ -73,9 +72,6 @@ def play(scenario, test, log):
         log.append(test.lilyq.run(*words))
     if words[0] == "migrate" and log[-1].status == DONE:  # it leaves the deletions
         log.append(test.lilyq.run("sync", "--yes", *files))
-    if scenario.edit == table.LEAVES_POLICIES and log[-1].status == DRIFT:
-        advice = re.search("sync deletes it with '(.*?)'", log[-1].stderr)[1]
-        log.append(test.lilyq.run("sync", "--yes", *advice.split(), *files))
     diff = test.lilyq.run("diff", *files)
     if log[-1].status != DONE or diff.status != DONE:
         yield "in sync", f"{log[-1]}\n{diff.stdout}"
@@ -92,9 +88,7 @@ def scenarios():
             yield Scenario(edit, command, True)
     yield Scenario(table.ABOVE_GENERAL_POLICY, "sync --yes", False)
     yield Scenario(table.ABOVE_GENERAL_POLICY, "sync --steps steps.json", True)
-    # On later versions the two policies for DLQs conflict, and only sync protects the former DLQ.
-    if broker.version() < (4, 0):
-        yield Scenario(table.ABOVE_GENERAL_POLICY, "migrate --yes", False)
+    yield Scenario(table.ABOVE_GENERAL_POLICY, "migrate --yes", False)
 
 
 if __name__ == "__main__":

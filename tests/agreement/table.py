@@ -101,8 +101,8 @@ EDITS = [
     of_entry("max_retry_backoff_millis", 1500, given={"mail": {"retry_attempts": 2}}),
     of_entry("retry_jitter_ratio", 0.2),
     of_broker("policies", "yes", given={"broker": {"policies": "no", "dlq_retention": "20d"}}),
-    # Without policies to name, the key is silent: `lilyq init` writes it for every team.
-    of_broker("policy_name", "team", given={"mail": {"queue_type": "quorum"}}),
+    # The key names only the policies of native retry, and is silent without them.
+    of_broker("policy_name", "team", given={"mail": {"queue_type": "quorum"}}, is_declared=False),
     of_broker("policy_priority", 7),
     of_broker("dlq_delivery_limit", 500),
     of_broker("dlq_retention", "14d"),
@@ -146,18 +146,7 @@ def edits_of_only_entry(kind, other):
                  {"mail": None, "post": {**renamed, "queue_type": other}}, {}))]
 
 
-def long_entries(letters, **keys):
-    """Return quorum entries of which five or six fill the pattern of a policy."""
-    return {letter * 160: {"queue_type": "quorum", "routing_key": letter, **keys}
-            for letter in letters}
-
-
 QUORUM = {"queue_type": "quorum"}
-
-# The former policies conflict with no other, so sync deletes them only on request.
-LEAVES_POLICIES = Edit(
-    "without an owner, the only quorum entry changes its type", None,
-    {"mail": {"queue_type": "classic"}}, {"broker": {"owner": None}, "mail": QUORUM})
 
 # policies.py adds a lower policy, which would delete the DLQ of "mail" after a second in force.
 ABOVE_GENERAL_POLICY = Edit(
@@ -174,7 +163,8 @@ POLICY_EDITS = [
          {"mail": None, "news": {"queue_type": "classic"}}, {"mail": QUORUM, "news": QUORUM}),
     Edit("one classic entry goes, and the other becomes quorum", None,
          {"mail": None, "news": QUORUM}, {"mail": {}, "news": {}}),
-    LEAVES_POLICIES,
+    Edit("without an owner, the only quorum entry changes its type", None,
+         {"mail": {"queue_type": "classic"}}, {"broker": {"owner": None}, "mail": QUORUM}),
     Edit("without an owner, the only classic entry changes its type", None,
          {"mail": QUORUM}, {"broker": {"owner": None}, "mail": {}}),
     *(Edit(f"without an owner, a {kind} entry is renamed", None,
@@ -182,15 +172,11 @@ POLICY_EDITS = [
             "post": {"queue_type": kind, "routing_key": "mail", "renamed_from": "mail"}},
            {"broker": {"owner": None}, "mail": {"queue_type": kind}})
       for kind in ("classic", "quorum")),
-    Edit("new delays need a numbered policy for a while", None,
-         long_entries("abcdefg", retry_backoff_millis=1500), long_entries("abcdef")),
-    Edit("a rename needs a numbered policy for a while", None,
-         {"f" * 160: None, **long_entries("g", routing_key="f", renamed_from="f" * 160)},
-         long_entries("abcdef")),
-    Edit("the last entry of a numbered policy goes", None,
-         dict.fromkeys(long_entries("g")), long_entries("abcdefg")),
-    Edit("a retired queue leaves a numbered policy", None,
-         dict.fromkeys(long_entries("fg")), long_entries("abcdefg")),
+    Edit("a quorum entry gets new delays, and another comes", None,
+         {"mail": {"retry_backoff_millis": 1500}, "news": QUORUM}, {"mail": QUORUM}),
+    Edit("one of two quorum entries goes", None, {"news": None}, {"mail": QUORUM, "news": QUORUM}),
+    Edit("two quorum entries go, of which one has dead letters", None,
+         {"mail": None, "news": None}, dict.fromkeys(("mail", "news", "bill"), QUORUM)),
 ]
 
 

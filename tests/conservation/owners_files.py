@@ -19,7 +19,7 @@ Exchange = namedtuple("Exchange", "name type")
 Queue = namedtuple("Queue", "name arguments")
 Binding = namedtuple("Binding", "source key destination destination_type", defaults=["queue"])
 Policy = namedtuple("Policy", "name pattern definition")
-# One of lilyq's policies, once for each queue that its pattern names.
+# One of lilyq's policies, once for each quorum queue that its pattern matches.
 Coverage = namedtuple("Coverage", "policy queue tag", defaults=["covers"])
 
 
@@ -188,7 +188,7 @@ class Owner:
         if self.has_entries:
             keys = {} if self.uses_option else {"owner": self.name}
             keys |= {key: ", ".join(names) for key, names in removals.items()}
-            keys |= {"policy_name": self.name} if self.has_policies else {"policies": "no"}
+            keys |= {} if self.has_policies else {"policies": "no"}
             (directory / "lilyq.ini").write_text(
                 "\n".join([section("broker", keys), *(each.entry() for each in file)]))
         else:
@@ -223,15 +223,16 @@ class Owner:
         found = set(objects)
         for each in objects if self.has_policies else ():
             if isinstance(each, Queue) and ("x-queue-type", "quorum") in each.arguments:
+                entry = re.sub(r"\.(dlq\.v2|retry\.v2\.\d+ms)$", "", each.name)
                 if not each.name.endswith(".dlq.v2"):
-                    found.add(Coverage(f"lilyq-{self.name}-at-least-once", each.name))
+                    found.add(Coverage(f"lilyq-at-least-once:{entry}", each.name))
                 elif version >= (4, 0):
-                    found.add(Coverage(f"lilyq-{self.name}-dlq", each.name))
+                    found.add(Coverage(f"lilyq-dlq:{entry}", each.name))
         return found
 
 
-def exported_objects(definitions, names):
-    """Return the objects of an export, without lilyq's own. A pattern may match these names."""
+def exported_objects(definitions):
+    """Return the objects of an export, without lilyq's own."""
     def is_own(name):
         return name.startswith(("lilyq.owner.", "lilyq.migrate.", "lilyq.lock."))
 
@@ -242,9 +243,11 @@ def exported_objects(definitions, names):
     found |= {Binding(each["source"], each["routing_key"], each["destination"],
                       each["destination_type"])
               for each in definitions["bindings"] if not is_own(each["source"])}
+    quorum = [each["name"] for each in definitions["queues"]
+              if each["arguments"].get("x-queue-type") == "quorum"]
     for each in definitions["policies"]:
         pattern = each["pattern"].replace(r"\z", r"\Z")  # Python's spelling
-        covered = {Coverage(each["name"], name) for name in names
+        covered = {Coverage(each["name"], name) for name in quorum
                    if each["name"].startswith("lilyq-") and re.search(pattern, name)}
         found |= covered or {Policy(each["name"], each["pattern"], frozen(each["definition"]))}
     return found

@@ -91,7 +91,7 @@ class Site(contextlib.AbstractContextManager):
                   for each in self._records("permissions", "user")}
         for vhost in self.existing():
             definitions = export(vhost)
-            found |= {Fact(vhost, each) for each in exported_objects(definitions, ())}
+            found |= {Fact(vhost, each) for each in exported_objects(definitions)}
             found |= {Fact(vhost, Limit(*limit))
                       for each in broker.api("GET", f"vhost-limits/{vhost}")
                       for limit in each["value"].items()}

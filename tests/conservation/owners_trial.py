@@ -25,8 +25,8 @@ from harness import broker, live_apps
 from harness.program import DONE, PARTLY, REFUSED
 
 from advice import DRIFT
-from owners_files import (LONG_DELAY, Binding, Coverage, Exchange, File, Policy, Queue,
-                          exported_objects, frozen, objects_in, queues_of, renames_of)
+from owners_files import (LONG_DELAY, Binding, Exchange, File, Policy, Queue, exported_objects,
+                          frozen, objects_in, queues_of, renames_of)
 from owners_history import SHARED, UNFINISHED
 from owners_model import Deployed, Messages
 from owners_runs import Run
@@ -60,7 +60,6 @@ class Trial:
         self.history, self.vhost, self.ports = history, vhost, ports
         self.deployed = {owner: Deployed(owner) for owner in history.owners}
         self.messages = Messages(vhost)
-        self.names = {queue for each in history.commits for queue in queues_of(each.file)}
         self.foreign = set()  # the objects that no owner has made
         self.foreign_routes = {}
         self.held = set()  # the long delay queues that hold messages
@@ -314,7 +313,7 @@ class Trial:
         # If both drop an exchange, each sees that the other lists it, and neither review has its
         # deletion. It must be the only drift, and the next syncs must delete it.
         unreviewed = {f"exchange '{each.name}'"
-                      for each in ours & theirs & exported_objects(self.export(), ())}
+                      for each in ours & theirs & exported_objects(self.export())}
         for run in runs:
             drift = set(re.findall(r"^  [-+~] (\D.*?)(?:: |$)",
                                    run.result.stderr.rpartition("lilyq: synced")[2], re.MULTILINE))
@@ -343,7 +342,7 @@ class Trial:
         deployed, planned, ready = self.deployed[run.owner], queues_of(run.file), self.ready()
         former = {new: old for old, new in deployed.renames(run.file).items() if old in ready}
         known = deployed.versions.keys() & ready.keys()
-        present = exported_objects(self.export(), ())
+        present = exported_objects(self.export())
         bound = {each.destination for each in present if isinstance(each, Binding)}
         found = {
             "retired queue returns changed": known & {*planned, *former.values()} - bound,
@@ -442,7 +441,7 @@ class Trial:
     def verify(self, runs):
         """Check the broker after the finished syncs of one owner or of both."""
         self.totals["syncs"] += len(runs)
-        ready, found = self.ready(), exported_objects(self.export(), self.names)
+        ready, found = self.ready(), exported_objects(self.export())
         for run in runs:
             deployed = self.deployed[run.owner]
             if self.other(deployed).is_settled:
@@ -481,10 +480,8 @@ class Trial:
                         or str(each[0]).startswith("lilyq.migrate.")}
         existing = {each.name for each in found if isinstance(each, Queue)}
         allowed |= self.policies_of_provider(found, existing)
-        stale = {each for each in found - allowed
-                 if isinstance(each, Coverage) and each.queue not in existing}
-        missing, left_over = required - found, found - allowed - stale
-        for check, objects in ("missing", missing), ("left over", left_over), ("pattern", stale):
+        missing, left_over = required - found, found - allowed
+        for check, objects in ("missing", missing), ("left over", left_over):
             if objects:
                 self.complain(check, "\n".join(sorted(map(str, objects))))
         if missing or left_over:

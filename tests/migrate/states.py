@@ -169,7 +169,7 @@ def sets_policies_and_protects_temporary_queues(test):
     assert declared[TEMPORARY]["x-dead-letter-strategy"] == "at-least-once"
     test.run(plan, "migrate")
     test.run(plan, "diff")
-    assert "lilyq-at-least-once" in test.vhost.topology().policies
+    assert "lilyq-at-least-once:jobs" in test.vhost.topology().policies
 
 
 def stays_within_max_queues(test):

@@ -13,7 +13,7 @@ ends_well() {
     is "$(queue_types | sed 's/lilyq\.[^ ]* //g')" \
         'orders.dlq.v2:quorum orders.retry.v2.1000ms:quorum orders:quorum' \
         'with three quorum queues and no other'
-    has "$(policy_names)" lilyq-at-least-once "and with lilyq's policy"
+    has "$(policy_names)" lilyq-at-least-once:orders "and with lilyq's policy"
     for queue in orders orders.dlq.v2; do
         # From 4.0 on, a quorum queue delivers event 2 first, for its priority.
         like "$(events "$queue")" "^(1 2|2 1) 3 4 $1\$" "$queue has all events in order"
@@ -31,7 +31,7 @@ check_steps() {
     exits 0 "$case: the saved steps are taken"
     is "$(policy_names)" '' 'without a policy that the review did not show'
     run "$lilyq" diff "$case/new.ini"
-    like "$status $out" "^3 .*policy 'lilyq-at-least-once'" 'diff then reports the missing policy'
+    like "$status $out" "^3 .*policy 'lilyq-at-least-once:orders'" 'diff then reports the missing policy'
     run "$lilyq" apply "$case/new.ini"
     exits 0 'which apply sets'
     ends_well '5 5'

@@ -482,7 +482,7 @@ def removes_quorum_entries_and_their_policies(test):
     test.fill([1], key="audit")
     deploy(test, file("jobs"), "--policies")
     deploy(test, file(), "--policies")
-    assert "audit" in test.vhost.topology().policies["lilyq-at-least-once"][0]
+    assert "lilyq-at-least-once:audit" in test.vhost.topology().policies
     assert take(test, "audit") == [1]
     deploy(test, file(), "--policies")
     assert not test.vhost.topology().policies
@@ -495,7 +495,7 @@ def removes_the_policies_when_the_last_entry_becomes_classic(test, attempts):
     assert not test.vhost.topology().policies
 
 
-def takes_deleted_queues_out_of_the_policies(test):
+def deletes_the_policies_of_a_removed_entry(test):
     def file(*numbers):
         return "".join(entry(f"jobs{number}", queue_type="quorum") for number in numbers)
 
@@ -529,10 +529,10 @@ def leaves_policies_that_only_look_temporary(test):
     assert len(broker.api("GET", f"policies/{test.vhost.name}")) == 2
 
 
-def narrows_a_policy_beside_that_of_another_owner(test):
+def deletes_a_policy_beside_those_of_another_owner(test):
     def deploy_as(owner, *names):
         file = "".join(entry(name, queue_type="quorum", retry_attempts=0) for name in names)
-        lilyq(test, file, "sync", "--yes", "--policies", "--policy-name", owner, owner=owner)
+        lilyq(test, file, "sync", "--yes", owner=owner)
 
     deploy_as("shop", "a", "b")
     deploy_as("post", "p", "q")
@@ -542,7 +542,7 @@ def narrows_a_policy_beside_that_of_another_owner(test):
     assert take(test, "b") == [1]
     deploy_as("shop", "a", "q")
     assert "b" not in queues(test)
-    assert "b" not in test.vhost.topology().policies["lilyq-shop-at-least-once"][0]
+    assert {name.partition(":")[2] for name in test.vhost.topology().policies} == set("apq")
 
 
 def follows_an_entry_through_changes(test):
@@ -941,8 +941,8 @@ CASES = [
     (keeps_the_policy_of_a_retired_queue,),
     (removes_quorum_entries_and_their_policies,),
     *((removes_the_policies_when_the_last_entry_becomes_classic, attempts) for attempts in (0, 1)),
-    (takes_deleted_queues_out_of_the_policies,),
-    (narrows_a_policy_beside_that_of_another_owner,),
+    (deletes_the_policies_of_a_removed_entry,),
+    (deletes_a_policy_beside_those_of_another_owner,),
     (follows_an_entry_through_changes,),
     *((orphans_nothing_after_a_kill, method) for method in ("declare", "delete")),
     (lists_again_what_another_run_has_dropped,),

@@ -112,7 +112,7 @@ def deletes_a_policy_copy_that_a_kill_has_left(test):
     assert set(test.vhost.topology().policies) == {"cap"}
 
 
-def lists_the_policies_that_it_sets_last(test):
+def lists_the_policies_that_it_deletes(test):
     other = entry("mail", queue_type="quorum")
     test.run(entry(queue_type="quorum") + other, "sync", "--yes", "--policies")
     before = test.vhost.topology().policies
@@ -145,7 +145,7 @@ CASES = [
     (spares_messages_that_come_while_another_vhost_is_planned,),
     *((accepts_the_saved_steps_after_each_step_of, edit) for edit in EDITS),
     (deletes_a_policy_copy_that_a_kill_has_left,),
-    (lists_the_policies_that_it_sets_last,),
+    (lists_the_policies_that_it_deletes,),
     (misses_no_change_beside_a_saved_choice,),
     (refuses_a_change_of_an_unknown_kind,),
 ]

@@ -288,9 +288,9 @@ def forgets_a_quorum_entry_under_policies(test):
     test.fill([1], key="legacy")
     for tail in ("[broker]\nforget = legacy\n",) * 2:
         deploy(test, entries("jobs") + tail, "--policies")
-        assert "legacy" in test.vhost.topology().policies["lilyq-at-least-once"][0]
+        assert "lilyq-at-least-once:legacy" in test.vhost.topology().policies
     deploy(test, entries("jobs", "more") + tail, "--policies")
-    assert "legacy" in test.vhost.topology().policies["lilyq-at-least-once"][0]
+    assert "lilyq-at-least-once:legacy" in test.vhost.topology().policies
     assert take(test, "legacy") == [1]
 
 

@@ -97,7 +97,7 @@ def subscriber_of(name, other, kind):
         return {"exchanges": [{"name": name, "type": "topic"}], "queues": [{"name": inbox}],
                 "bindings": [binding(other, name, other, "exchange"), binding(name, inbox, other)]}
     has_section = kind == "a section"
-    return (f"[broker]\nowner = {name}\npolicy_name = {name}\n" + exchange(name) * has_section
+    return (f"[broker]\nowner = {name}\n" + exchange(name) * has_section
             + entry(inbox, exchange_name=inbox if has_section else name, queue_type="quorum")
             + bindings(other, "event", inbox))
 

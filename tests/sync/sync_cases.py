@@ -182,7 +182,7 @@ def changes_a_policy_of_definitions_beside_entries(test, policies):
         test.run(head + entry(queue_type="quorum"), "sync", "--yes", "lilyq.ini", "d.json")
         found = test.vhost.topology().policies
         assert found.pop("cap") == ("^other$", {"max-length": limit}), found
-        assert not found if head else "lilyq-at-least-once" in found, found
+        assert not found if head else "lilyq-at-least-once:jobs" in found, found
 
 
 def resumes_after_a_kill(test):

@@ -92,29 +92,16 @@ def advises_apply_only_where_it_duplicates_nothing(test, edit):
     assert sorted(number for name in queues(test) for number in take(test, name)) == [1, 2]
 
 
-def removes_an_entry_with_policies_and_without_an_owner(test, keys):
+def removes_an_entry_with_policies_and_without_an_owner(test, keys, *options):
     former = entry(queue_type="quorum") + entry("mail", queue_type="quorum")
     edited = entry(queue_type="quorum", **keys)
-    lilyq(test, former, "apply", owner=None)
-    save(test, "old.ini", former)
-    test.fill([1])
-    deploy(test, edited, "--against", "old.ini", owner=None)
-    lilyq(test, edited, "diff", owner=None)
-    assert "mail" not in queues(test) and take(test, "jobs") == [1]
-    assert "lilyq-at-least-once" in test.vhost.topology().policies, test.vhost.topology()
-
-
-def advises_a_way_to_remove_an_entry_with_policies(test, keys, *options):
-    former = POLICIES + entry(queue_type="quorum") + entry("mail", queue_type="quorum")
-    edited = POLICIES + entry(queue_type="quorum", **keys)
     lilyq(test, former, "apply", *options, owner=None)
     save(test, "old.ini", former)
-    refused = deploy(test, edited, *options, "--against", "old.ini", owner=None, status=4)
-    assert "a sync with '--no-policies --against FILE'" in refused.stderr, refused
-    lilyq(test, edited, "sync", "--yes", "--no-policies", "--against", "old.ini", owner=None)
-    lilyq(test, edited, "sync", "--yes", *options, owner=None)
+    test.fill([1])
+    lilyq(test, edited, "sync", "--yes", *options, "--against", "old.ini", owner=None)
     lilyq(test, edited, "diff", *options, owner=None)
-    assert "mail" not in queues(test)
+    assert "mail" not in queues(test) and take(test, "jobs") == [1]
+    assert {name.partition(":")[2] for name in test.vhost.topology().policies} == {"jobs"}
 
 
 def subscriptions(*routes, name="jobs", **keys):
@@ -200,20 +187,15 @@ def advises_no_migrate_for_a_key_that_moves(test):
     assert "no longer reach queue 'jobs'" in said and "both keys" not in said, said
 
 
-def deletes_a_policy_that_only_the_former_buckets_have_needed(test):
-    """With such names, the former and the new buckets together need a third pattern."""
-    def document(letters, delay):
-        return POLICIES + "".join(
-            entry(letter * 150, routing_key=letter, queue_type="quorum", retry_attempts=1,
-                  retry_backoff_millis=delay) for letter in letters)
-
-    deploy(test, document("abcdefg", 1000))
-    edited, third = document("abcdefgh", 1500), "lilyq-at-least-once-3"
+def writes_no_policy_for_new_delays(test):
+    deploy(test, entry(queue_type="quorum", retry_attempts=1))
+    before = test.vhost.topology().policies
+    edited = entry(queue_type="quorum", **SLOWER)
     steps = lilyq(test, edited, "sync", "-n", "-o", "json", status=3).stdout
-    assert third in steps, steps
+    assert "lilyq-at-least-once" not in steps, steps
     save(test, "steps.json", steps)
     lilyq(test, edited, "sync", "--steps", "steps.json")
-    assert third not in test.vhost.topology().policies
+    assert test.vhost.topology().policies == before
     lilyq(test, edited, "diff")
 
 
@@ -294,7 +276,7 @@ if __name__ == "__main__":
           for kind in ("entries", "definitions") for owner in ("shop", None)),
         (names_the_policy_for_a_new_alternate_exchange,),
         *((advises_apply_only_where_it_duplicates_nothing, edit) for edit in NEW_BUCKETS),
-        (deletes_a_policy_that_only_the_former_buckets_have_needed,),
+        (writes_no_policy_for_new_delays,),
         *((warns_of_a_route_by_headers, kind) for kind in ("queue", "exchange")),
         *((warns_if_a_queue_loses_a_route, edit) for edit in ROUTES),
         *((warns_of_no_route_of_a_queue_that_leaves, backlog) for backlog in (0, 2)),
@@ -304,7 +286,7 @@ if __name__ == "__main__":
         *((advises_a_restart_only_once_the_new_buckets_exist, keys) for keys in ({}, REPLACED)),
         *((removes_an_entry_with_policies_and_without_an_owner, keys)
           for keys in ({}, {"limit": 2000})),
-        *((advises_a_way_to_remove_an_entry_with_policies, keys, "--dlq-retention", "1d")
+        *((removes_an_entry_with_policies_and_without_an_owner, keys, "--dlq-retention", "1d")
           for keys in ({}, {"limit": 2000})),
-        (advises_a_way_to_remove_an_entry_with_policies, {}, "--policy-name", "shop",
+        (removes_an_entry_with_policies_and_without_an_owner, {}, "--policy-name", "shop",
          "--priority", "3", "--dlq-retention", "1d 2h")]))
