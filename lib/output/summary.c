@@ -3,6 +3,7 @@
 #include "core/base/ascii.h"
 #include "core/base/text.h"
 #include "core/json/value.h"
+#include "core/policy/own_names.h"
 #include "output/review.h"
 #include "plan/explain/figure.h"
 
@@ -506,6 +507,87 @@ static void summarize_buckets(struct summary *summary,
     }
 }
 
+/* The entry policies that change in the same way. */
+struct policy_changes {
+    struct lq_summary_item item;
+    struct lq_few names; /* quoted */
+};
+
+/* What a change of an entry policy does, apart from its pattern; else NULL. */
+static const char *policy_detail(const struct lq_change *change,
+                                 struct lq_arena *arena)
+{
+    if (!lq_str_equal(change->kind, "policy") ||
+        change->action == LQ_ACTION_KEEP ||
+        !lq_policy_name_read(change->name).entry) {
+        return NULL;
+    }
+    /* the pattern follows from the name, unless somebody has edited it */
+    const struct lq_array lines = lq_differences(
+        change->after ? change->before : NULL, state_of(change), arena);
+    const char *text = "";
+
+    for (size_t i = 0; i < lines.count; ++i) {
+        const char *const line = lq_array_pointer(&lines, i);
+
+        if ((change->before && change->after) ||
+            !lq_has_prefix(line, "pattern:")) {
+            text = lq_joined(arena, text, ", ", line);
+        }
+    }
+    return text;
+}
+
+/* Adds a change of an entry policy to the item of its like, and returns that.
+ */
+static struct policy_changes *add_policy(struct lq_map *alike,
+                                         const struct lq_change *change,
+                                         const char *detail)
+{
+    struct lq_arena *const arena = alike->arena;
+    const char *const sign = lq_change_sign(change);
+    struct policy_changes *const group =
+        lq_map_keep(alike,
+                    lq_text_in_vhost(lq_name_join(arena, sign, detail),
+                                     change->vhost, arena),
+                    lq_alloc(arena, sizeof(*group)));
+
+    if (arena->failed) {
+        return NULL;
+    }
+    lq_few_add(&group->names,
+               lq_format(arena, "'%s'", lq_shown(arena, change->name)));
+    group->item.detail = detail;
+    group->item.text = lq_text_in_vhost(
+        lq_format(arena, "%s%s %zu policies: %s", sign,
+                  change->after ? "set" : "delete", group->names.count,
+                  lq_few_text(&group->names, arena)),
+        change->vhost, arena);
+    return group;
+}
+
+/* Gives the policies of several entries one item, if they change alike. */
+static void summarize_policies(struct summary *summary)
+{
+    const size_t count = summary->changes->items.count;
+    struct policy_changes **const groups =
+        lq_alloc_array(summary->arena, count, sizeof(void *));
+    struct lq_map alike = {.arena = summary->arena};
+
+    for (size_t i = 0; groups && i < count; ++i) {
+        const struct lq_change *const at = lq_change_at(summary->changes, i);
+        const char *const detail = policy_detail(at, summary->arena);
+
+        groups[i] = detail ? add_policy(&alike, at, detail) : NULL;
+    }
+    for (size_t i = 0; groups && i < count; ++i) {
+        if (groups[i] && groups[i]->names.count > 1) {
+            lq_map_keep(&summary->items, lq_change_at(summary->changes, i)->id,
+                        &groups[i]->item);
+        }
+    }
+}
+
 /* Returns pointers to a struct entry_changes for each name of a queue. */
 static struct lq_array group_by_entry(const struct lq_change_plan *plan,
                                       struct lq_arena *arena)
@@ -559,5 +641,6 @@ struct lq_map lq_summarize(const struct lq_change_plan *plan,
         }
         summarize_buckets(&summary, entry);
     }
+    summarize_policies(&summary);
     return arena->failed ? (struct lq_map){.arena = arena} : summary.items;
 }

@@ -4,7 +4,8 @@
 
 #include "change/steps/plan.h"
 
-/* A whole entry, or one change to its buckets. Printable. */
+/* A whole entry, one change to its buckets, or one to the policies of several
+ * entries. Printable. */
 struct lq_summary_item {
     const char *text;   /* with its sign */
     const char *detail; /* a second line, or NULL */
