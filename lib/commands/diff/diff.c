@@ -122,35 +122,13 @@ static void drop_undefined(struct lq_diff *diff, struct lq_arena *arena)
  * Classic entries need no policies, so a run may compare none. It must still
  * find a retention that has left the files, and goes on deleting dead letters.
  */
-static enum lq_status find_former_retention(struct vhost_diff *job)
+static bool seeks_former_retention(const struct vhost_diff *job)
 {
-    const struct lq_topology *const entries = lq_v2_part(job->vhost->plan);
-    struct lq_arena *const arena = job->diags->arena;
-    struct lq_policies policies;
+    const struct lq_topology *const entries = job->vhost->entries;
 
-    if (job->live.policies.count == 0 ||
-        lq_policies_init(&policies, &job->live, arena) != LQ_OK) {
-        return LQ_OK;
-    }
-    for (size_t i = 0; i < entries->logical_count; ++i) {
-        const struct lq_logical *const logical = &entries->logicals[i];
-        const struct lq_live_policy *const policy =
-            lq_policies_find(&policies, LQ_TARGET_CLASSIC,
-                             logical->dead_letter_queue)
-                .policy.policy;
-
-        if (policy && logical->entry->deployment.has_policies &&
-            lq_owner(logical) != LQ_EXTERNAL &&
-            lq_policy_name_read(policy->name).kind == LQ_POLICY_DLQ_CLASSIC) {
-            lq_diff_add(&job->drift.diff,
-                        &(struct lq_finding){.code = LQ_OWN_POLICY_ORPHANED,
-                                             .resource = LQ_POLICY,
-                                             .name = policy->name},
-                        arena);
-            return lq_diff_order(job->whole, arena, &job->drift.diff);
-        }
-    }
-    return LQ_OK;
+    return job->request->wanted->default_policies &&
+           entries->logical_count > 0 && !lq_has_quorum_dlq(entries) &&
+           entries->logicals->entry->deployment.has_policies;
 }
 
 /* Compares with `live`, from whichever source. */
@@ -161,10 +139,13 @@ static enum lq_status compare_live(struct vhost_diff *job)
     const struct lq_live *const live = &job->live;
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_own_policies *own = NULL;
+    static const struct lilyq_policy_options defaults;
 
     add_reverts(job);
-    enum lq_status status =
-        lq_own_policies_on(job->vhost->plan, live, policies, job->diags, &own);
+    enum lq_status status = lq_own_policies_on(
+        job->vhost->plan, live,
+        !policies && seeks_former_retention(job) ? &defaults : policies,
+        job->diags, &own);
 
     job->drift.lacks_policies = !policies &&
                                 lq_live_has(live, LQ_LIVE_HAS_POLICIES) &&
@@ -175,10 +156,6 @@ static enum lq_status compare_live(struct vhost_diff *job)
     if (status == LQ_OK) {
         status = (job->is_declared ? lq_diff_complete : lq_diff_all)(
             job->whole, live, own, arena, &job->drift.diff);
-    }
-    if (status == LQ_OK && !policies &&
-        job->request->wanted->default_policies) {
-        status = find_former_retention(job);
     }
     if (status == LQ_OK && job->owns_vhost && !job->whole->entries) {
         lq_diff_undefined(job->whole, live, false, arena, &job->drift.diff);

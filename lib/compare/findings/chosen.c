@@ -114,7 +114,7 @@ static bool is_in_part(const struct lq_topology *part,
     if (finding->retired) {
         return lq_map_get(&names[LQ_QUEUE], finding->retired);
     }
-    /* lilyq's own policies are for the queues of many entries */
+    /* lilyq's own policies are compared only for the chosen entries */
     if (resource == LQ_POLICY && (finding->code == LQ_POLICY_UNPLANNED ||
                                   !lq_finding_is_outside_v2(finding))) {
         return part->logical_count > 0;

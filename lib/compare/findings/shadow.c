@@ -387,6 +387,25 @@ static void add_doubts(struct shadow *shadow, const struct lq_winner *winner,
     }
 }
 
+/* A winner whose unknown keys, if lilyq only repeats them, are the other's. */
+static struct lq_winner with_unknown_keys(const struct shadow *shadow,
+                                          enum lq_target target,
+                                          struct lq_winner winner)
+{
+    const struct lq_live_policy *const policy = winner.policy;
+
+    for (size_t i = 0; policy && i < policy->definition.count; ++i) {
+        const char *const key = policy->definition.items[i].key;
+
+        if (!is_known(key)) {
+            winner.policy = lq_policy_origin(
+                &shadow->policies, target, shadow->differ.about.name, policy, key);
+            break;
+        }
+    }
+    return winner;
+}
+
 /*
  * Begins the check of a resource. Completes `actual` with the policies in
  * force, and `expected` with those of the files; adds what is not certain.
@@ -405,7 +424,10 @@ static bool find_in_force(struct shadow *shadow, struct lq_finding about,
         return false;
     }
     *found = lq_policies_find(&shadow->policies, actual->target, about.name);
-    add_doubts(shadow, &found->policy, false);
+    const struct lq_winner winner =
+        with_unknown_keys(shadow, actual->target, found->policy);
+
+    add_doubts(shadow, &winner, false);
     /* no key of an operator policy is for exchanges */
     if (actual->target != LQ_TARGET_EXCHANGE) {
         add_doubts(shadow, &found->operator_policy, true);
