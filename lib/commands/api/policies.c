@@ -2,6 +2,29 @@
 
 #include "output/policies.h"
 
+/*
+ * The plan whose policies to print. It has the definitions files even if they
+ * were left out, since the policies of the entries may repeat theirs.
+ */
+static const struct lq_topology *plan_for_policies(struct lilyq *run)
+{
+    const struct lq_topology *plan = lq_session_plan(run);
+    struct lq_diags unheard;
+
+    lq_diags_init(&unheard, &run->arena);
+    if (!run->wanted.left_out.contents ||
+        (lq_definitions_plan(&run->wanted.definitions, plan, &unheard, &plan) ==
+             LQ_OK &&
+         plan)) {
+        return plan;
+    }
+    lq_wanted_warn_left_out(&run->wanted, LQ_HAS_POLICIES,
+                            "it has errors, which 'lilyq plan' lists, so "
+                            "these policies do not repeat its own",
+                            &run->diags);
+    return lq_session_plan(run);
+}
+
 static enum lq_status render(struct lilyq *run,
                              enum lilyq_policies_format format,
                              const char *vhost,
@@ -19,15 +42,12 @@ static enum lq_status render(struct lilyq *run,
         status = set.is_native
                      ? lq_native_retries_build(lq_session_entries(run), &wants,
                                                &run->diags, &set.native)
-                     : lq_own_policies_build(lq_session_plan(run), &wants,
+                     : lq_own_policies_build(plan_for_policies(run), &wants,
                                              &run->diags, &set.own);
     }
     if (status != LQ_OK) {
         return status;
     }
-    lq_wanted_warn_left_out(
-        &run->wanted, LQ_HAS_POLICIES,
-        "'lilyq lint' checks its policies together with these", &run->diags);
     switch (format) {
     case LILYQ_POLICIES_JSON:
         return lq_policies_json_render(&set, sink);

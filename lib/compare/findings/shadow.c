@@ -4,8 +4,9 @@
 #include "compare/findings/index.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
+#include "core/model/names.h"
 #include "core/model/removal.h"
-#include "core/policy/own_policies.h"
+#include "core/policy/own_names.h"
 #include "core/policy/settings.h"
 #include "core/routing/naming.h"
 #include "core/state/planned.h"
@@ -482,6 +483,8 @@ static void add(struct shadow *shadow, enum lq_finding_code code,
                 struct lq_side_value found, const struct lq_setting *value,
                 const struct lq_queue_facts *expected)
 {
+    static const struct lq_live_argument at_least_once = {
+        "dead-letter-strategy", LQ_LIVE_STRING, "at-least-once", 0};
     struct lq_finding finding = shadow->differ.about;
 
     finding.code = code;
@@ -490,6 +493,14 @@ static void add(struct shadow *shadow, enum lq_finding_code code,
     finding.actual = found;
     finding.policy = value->policy;
     finding.by_operator = value->source == LQ_SET_BY_OPERATOR_POLICY;
+    if (code == LQ_QUEUE_SHADOWED &&
+        lq_policy_has_value(value->policy, &at_least_once)) {
+        finding.advice = lq_name_join(
+            shadow->differ.arena, lq_shadow_effect(&finding),
+            ": correct that key of the policy, but keep its pattern, since a "
+            "queue that loses at-least-once discards the messages that it "
+            "holds");
+    }
     if (code != LQ_OPERATOR_POLICY_IN_FORCE &&
         adds_or_lowers(&finding, expected)) {
         accept_if_forgotten(shadow, &finding);

@@ -44,6 +44,11 @@ static bool loses_key(const struct lq_queue_facts *now,
         was.source != LQ_SET_BY_POLICY) {
         return false;
     }
+    /* without an exchange, the other keys of dead-lettering have no effect */
+    if (lq_has_prefix(key, "dead-letter-") &&
+        !lq_setting_of(now, "x-dead-letter-exchange").text) {
+        return false;
+    }
     if (will.value) {
         return !lq_str_equal(was.value->text, will.value->text);
     }

@@ -283,7 +283,7 @@ static void choose_base(const struct planner *planner, struct draft *draft,
 {
     const struct lq_array bases = bases_of(planner, draft, queue);
     const struct lq_live_policy *const *const items = bases.items;
-    bool is_open = false;
+    size_t unlike = 0; /* the index of a base that differs from the first */
 
     for (size_t i = 0; i < bases.count; ++i) {
         if (is_repeated(draft, items[i])) {
@@ -291,12 +291,25 @@ static void choose_base(const struct planner *planner, struct draft *draft,
             return;
         }
         draft->basis.repeated = items[0];
-        is_open |= !is_alike(items[i], items[0]);
+        if (!is_alike(items[i], items[0])) {
+            unlike = i;
+        }
     }
-    if (is_open) {
+    if (unlike == 0) {
+        return;
+    }
+    if (items[unlike] && items[unlike]->priority == items[0]->priority) {
+        refuse(
+            planner, draft, items[0], queue,
+            lq_format(planner->arena,
+                      "ties with '%s', so lilyq cannot know which to repeat; "
+                      "give them different priorities",
+                      lq_shown(planner->arena, items[unlike]->name)));
+    } else {
         refuse(planner, draft, items[0], queue,
-               "may be in force or not, so lilyq cannot know whether to repeat "
-               "it; " LQ_END_TIES);
+               "may apply or not, so lilyq cannot know whether to repeat it; "
+               "simplify its pattern, or displace it with a higher "
+               "'policy_priority'");
     }
 }
 
