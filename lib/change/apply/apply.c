@@ -385,6 +385,7 @@ static enum lq_status check_vhost(struct lq_apply_run *run,
         (struct lq_policy_job){.diags = run->diags,
                                .client = client,
                                .deletes_unplanned = run->request->owns_vhost,
+                               .earlier = run->request->earlier,
                                .is_sync = run->request->survey != NULL,
                                .records = records};
     status = client->management

@@ -35,6 +35,7 @@ struct lq_apply_request {
     struct lq_owner_job *owner; /* that sync checks, and records before apply */
     struct lq_drop_consent *consent; /* sync judges its sum */
     bool owns_vhost;                 /* sync has '--owns-vhost' */
+    const struct lq_topology *earlier; /* sync's '--against', or NULL */
 };
 
 /* What `migrated` of a request has for a vhost, or NULL. */

@@ -151,6 +151,7 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         struct lq_policy_wants learnt = *wants;
 
         learnt.deletes_unplanned = job->deletes_unplanned;
+        learnt.earlier = job->earlier;
         learnt.broker = lq_version_of(live->version);
         status = lq_own_policies_for(plan, &learnt, live, arena, &own);
     }

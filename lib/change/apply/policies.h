@@ -14,7 +14,9 @@ struct lq_policy_job {
     /* set by the caller */
     struct lq_diags *diags;
     struct lq_client *client;
-    bool deletes_unplanned; /* as in struct lq_policy_wants */
+    /* These two are as in struct lq_policy_wants. */
+    bool deletes_unplanned;
+    const struct lq_topology *earlier;
     /* A sync may change a policy of the files without `wants`. */
     bool is_sync;
     /* Whose operator policies lq_policy_job_plan() orders too; or NULL. */

@@ -62,6 +62,7 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
     }
     job->policies =
         (struct lq_policy_job){.deletes_unplanned = job->request->owns_vhost,
+                               .earlier = job->request->earlier,
                                .is_sync = job->request->syncs,
                                .diags = job->session->diags,
                                .client = job->session->client};

@@ -25,9 +25,10 @@ struct lq_migrate_request {
      * exchange.
      */
     bool syncs;
-    bool owns_vhost;          /* that sync has '--owns-vhost' */
-    bool forces_default_type; /* LILYQ_OPTION_FORCE_DEFAULT_TYPE */
-    bool forces_owner;        /* LILYQ_OPTION_FORCE_OWNER */
+    bool owns_vhost;                   /* that sync has '--owns-vhost' */
+    const struct lq_topology *earlier; /* its '--against', or NULL */
+    bool forces_default_type;          /* LILYQ_OPTION_FORCE_DEFAULT_TYPE */
+    bool forces_owner;                 /* LILYQ_OPTION_FORCE_OWNER */
     bool dry_run;
     /* Of lq_renames_read(); those that apply to the plan are carried out. */
     struct lq_array renames;

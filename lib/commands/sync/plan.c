@@ -789,6 +789,9 @@ static enum lq_status plan_sync(struct lq_steps_run *run)
     const struct lq_diags before = *run->diags;
     enum lq_status status = read_and_compare(run);
 
+    if (run->plan.against) {
+        run->apply->earlier = run->migrate->earlier = run->plan.against->plan;
+    }
     if (status == LQ_OK && lq_run_lock_deployment(run)) {
         lq_diags_rewind(run->diags, &before);
         status = lq_survey_again(&run->survey);

@@ -588,6 +588,24 @@ static void plan_dlq(struct planner *planner, const struct lq_queue *queue)
     }
 }
 
+/* Whether the earlier files of a sync have a policy in the planner's vhost. */
+static bool was_defined(const struct planner *planner, const char *name)
+{
+    for (const struct lq_topology *at = planner->wants->earlier; at;
+         at = at->next) {
+        if (at->listed &&
+            !lq_str_equal_or_null(at->vhost, planner->live->vhost)) {
+            continue;
+        }
+        for (size_t i = 0; i < at->policy_count; ++i) {
+            if (lq_str_equal(at->policies[i].name, name)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Whether a sync with these files deletes a policy that is not lilyq's. */
 static bool is_leaving(const struct planner *planner, const char *name)
 {
@@ -600,7 +618,8 @@ static bool is_leaving(const struct planner *planner, const char *name)
         lq_other_owner(live, files->owner, line)) {
         return false;
     }
-    if (planner->wants->deletes_unplanned && lq_has_definitions(files)) {
+    if ((planner->wants->deletes_unplanned && lq_has_definitions(files)) ||
+        was_defined(planner, name)) {
         return true;
     }
     const struct lq_owner_list *const list = lq_list_of_plan(files, live);

@@ -47,6 +47,8 @@ struct lq_policy_wants {
     uint64_t dlq_retention_millis; /* 0: for ever */
     bool keeps_defined;            /* LILYQ_OPTION_DEFAULT_POLICIES */
     bool deletes_unplanned;        /* the run is a sync with '--owns-vhost' */
+    /* The plans of a sync's '--against', one for each vhost; or NULL. */
+    const struct lq_topology *earlier;
 };
 
 /*
