@@ -169,11 +169,9 @@ static const char *meeting_detail(const struct lq_finding *finding,
                                    .of_exchanges = finding->to_exchange};
     const char *const queues = lq_meeting_objects(&met, arena);
 
-    if (!finding->policy) {
-        return lq_format(arena,
-                         "not as planned, and in force for %s, which the "
-                         "plan does not have",
-                         queues);
+    if (finding->code == LQ_OWN_POLICY_SHADOWED) {
+        return lq_format(arena, "cannot be set beside policy '%s' for %s",
+                         lq_shown(arena, finding->policy->name), queues);
     }
     return lq_format(
         arena, "policy '%s' of priority %.15g %s in force instead for %s",

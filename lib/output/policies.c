@@ -213,9 +213,8 @@ static void shell_policy(struct lq_writer *writer,
 {
     lq_write_text(writer, "rabbitmqctl set_policy ");
     lq_shell_vhost(writer, vhost);
-    lq_write_format(writer,
-                    " --apply-to queues --priority %" PRIu64 " \\\n    ",
-                    (uint64_t)policy->priority);
+    lq_write_format(writer, " --apply-to %s --priority %" PRIu64 " \\\n    ",
+                    policy->apply_to, (uint64_t)policy->priority);
     lq_shell_word(writer, policy->name);
     lq_write_text(writer, " \\\n    ");
     lq_shell_word(writer, policy->pattern);
@@ -260,8 +259,8 @@ enum lq_status lq_policies_text_render(const struct lq_policy_set *set,
         for (size_t k = 0; k < policy->key_count; ++k) {
             const struct lq_argument *const key = &policy->keys[k];
 
-            lq_write_texts(&writer, "  ", key->key, NULL);
-            if (key->type == LQ_LONGSTR) {
+            lq_write_between(&writer, "  ", key->key, "");
+            if (key->type == LQ_LONGSTR || key->type == LQ_JSON) {
                 lq_write_between(&writer, " = ", key->text, "\n");
             } else {
                 lq_write_format(&writer, " = %" PRId64 "\n", key->number);
