@@ -115,9 +115,9 @@ static enum lq_status count_queue(const struct counting *job, const char *name,
     if (status != LQ_OK || !queue) {
         return status;
     }
-    struct lq_count messages = lq_totals_in(answer).messages;
+    struct lq_queue_totals totals = lq_totals_in(answer);
     /* RabbitMQ 3.10 has only statistics for a single queue */
-    queue->count_lags = !messages.known;
+    queue->count_lags = !totals.messages.known;
     /* the sums have shown which queues have no consumer */
     if (queue->count_lags || queue->consumed ||
         !lq_live_has(job->live, LQ_LIVE_HAS_SUMS)) {
@@ -125,12 +125,12 @@ static enum lq_status count_queue(const struct counting *job, const char *name,
 
         status = lq_live_ask_report(management, job->live, name, &report);
         consumers = lq_count_in(report, "consumers");
-        messages = messages.known ? messages : lq_totals_in(report).messages;
+        totals = totals.messages.known ? totals : lq_totals_in(report);
     }
-    queue->messages = messages.value;
+    lq_totals_apply(&totals, queue);
     queue->consumers = consumers.value;
     queue->counted = consumers.known;
-    return status == LQ_OK && !messages.known ? LQ_REFUSED : status;
+    return status == LQ_OK && !totals.messages.known ? LQ_REFUSED : status;
 }
 
 static enum lq_status count_chosen(const struct counting *job)

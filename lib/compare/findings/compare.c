@@ -442,6 +442,12 @@ void lq_diff_notes(const struct lq_topology *plan, const struct lq_live *live,
             if (planned->role == LQ_ROLE_RETRY && actual->consumers > 0) {
                 lq_differ_add(&differ, LQ_BUCKET_CONSUMED);
             }
+            if (actual->is_mostly_held) {
+                differ.about.advice =
+                    "most of its messages are held, so no consumer can get "
+                    "them: unless they are delayed, make room in the queue "
+                    "that it dead-letters to, as lilyq-incident(7) shows";
+            }
             if (bound > 0 && is_near(actual->messages, bound)) {
                 lq_differ_add_field(
                     &differ, LQ_QUEUE_NEAR_BOUND, BOUND,

@@ -71,6 +71,7 @@ struct lq_live_queue {
     bool count_lags : 1;     /* diff has only statistics, whatever its type */
     bool down : 1; /* the broker says so, or most of its members are offline */
     bool leaderless : 1; /* a quorum queue that is known to have no leader */
+    bool is_mostly_held : 1; /* no consumer can get most of its messages */
     /* Its consumers on the broker that are shovels; set as `old_name` is. */
     uint32_t shovels;
     struct lq_live_arguments arguments;

@@ -181,6 +181,17 @@ struct lq_queue_totals lq_totals_in(const json_t *queue)
     return totals;
 }
 
+struct lq_count lq_totals_held(const struct lq_queue_totals *totals)
+{
+    if (!totals->ready.known || !totals->unacked.known) {
+        return (struct lq_count){.known = false};
+    }
+    return (struct lq_count){
+        totals->messages.known,
+        excess(totals->messages.value,
+               totals->ready.value + totals->unacked.value)};
+}
+
 void lq_totals_add(struct lq_map *totals, const json_t *queues)
 {
     for (size_t i = 0; i < json_array_size(queues); ++i) {
@@ -253,6 +264,13 @@ struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
     return found ? *found : (struct lq_queue_totals){.listed = false};
 }
 
+void lq_totals_apply(const struct lq_queue_totals *totals,
+                     struct lq_live_queue *queue)
+{
+    queue->messages = totals->messages.value;
+    queue->is_mostly_held = lq_totals_held(totals).value > queue->messages / 2;
+}
+
 enum lq_status lq_totals_update_live(struct lq_management *management,
                                      struct lq_diags *diags,
                                      struct lq_live *live)
@@ -263,11 +281,11 @@ enum lq_status lq_totals_update_live(struct lq_management *management,
         lq_totals_read(management, live->vhost, diags, &all);
 
     for (size_t i = 0; i < live->queues.count && status == LQ_OK; ++i) {
-        const struct lq_count total =
-            lq_totals_of(&all, queues[i]->name).messages;
+        const struct lq_queue_totals totals =
+            lq_totals_of(&all, queues[i]->name);
 
-        queues[i]->messages = total.value;
-        queues[i]->counted &= total.known;
+        lq_totals_apply(&totals, queues[i]);
+        queues[i]->counted &= totals.messages.known;
     }
     return status;
 }

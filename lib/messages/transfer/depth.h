@@ -90,6 +90,9 @@ struct lq_queue_totals {
     struct lq_count unacked;
 };
 
+/* The messages that are neither ready nor unacknowledged: see lq_depth. */
+struct lq_count lq_totals_held(const struct lq_queue_totals *totals);
+
 /*
  * Reads the totals of all queues of a virtual host into the arena of `diags`,
  * for a caller without a session. Returns as lq_management_get().
@@ -114,6 +117,10 @@ void lq_totals_add(struct lq_map *totals, const json_t *queues);
 /* Looks a queue up in what lq_totals_read() returned. */
 struct lq_queue_totals lq_totals_of(const struct lq_map *totals,
                                     const char *queue);
+
+/* Gives a queue the `messages` of its totals, and sets `is_mostly_held`. */
+void lq_totals_apply(const struct lq_queue_totals *totals,
+                     struct lq_live_queue *queue);
 
 /* Replaces the message counts in `live`, which may be old, by the totals. */
 enum lq_status lq_totals_update_live(struct lq_management *management,

@@ -84,6 +84,21 @@ static void notes_a_queue_at_80_per_cent_of_its_bound(void **state)
     }
 }
 
+static void blames_no_consumer_for_held_messages(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    mirrored_queue(&scene.live, 0)->messages = 100000;
+    assert_int_equal(notes(&scene), 1);
+    assert_non_null(strstr(lq_finding_advice(lq_diff_at(&scene.diff, 0)),
+                           "check the consumers"));
+    mirrored_queue(&scene.live, 0)->is_mostly_held = true;
+    assert_int_equal(notes(&scene), 1);
+    assert_non_null(
+        strstr(lq_finding_advice(lq_diff_at(&scene.diff, 0)), "are held"));
+}
+
 static void uses_the_bound_on_the_broker(void **state)
 {
     const struct lq_finding *finding = NULL;
@@ -319,6 +334,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(notes_consumers_of_a_bucket_only),
         TEST(notes_a_queue_at_80_per_cent_of_its_bound),
+        TEST(blames_no_consumer_for_held_messages),
         TEST(uses_the_bound_on_the_broker),
         TEST(uses_the_planned_bound_if_arguments_are_not_shown),
         TEST(knows_that_no_bound_is_no_bound),
