@@ -1286,7 +1286,7 @@ lilyq_render_lint(struct lilyq *run, enum lilyq_lint_format format,
 struct lilyq_dlq_stock {
     size_t queues;
     size_t missing;     /* of them, that the broker does not have */
-    uint64_t letters;   /* ready, or delivered and not settled */
+    uint64_t letters;   /* in any state, or held for them by other queues */
     uint64_t most;      /* letters of one queue */
     size_t uncounted;   /* queues of which the source does not say the number */
     const char *source; /* "http://host:15672" or "host:5672", printable */

@@ -85,13 +85,15 @@ static void add_queues(const struct tool_result *out)
     for (size_t i = 0; i < json_array_size(all); ++i) {
         const json_t *const queue = json_array_get(all, i);
         json_t *const ready = json_object_get(queue, "ready");
-        const bool is_empty =
-            json_is_integer(ready) && json_integer_value(ready) == 0;
+        json_t *const held = json_object_get(queue, "held");
+        const bool is_empty = json_is_integer(ready) &&
+                              json_integer_value(ready) == 0 &&
+                              json_integer_value(held) == 0;
         json_t *const row = json_pack(
-            "{sOsOsOsOsO*sO*}", "queue",
+            "{sOsOsOsOsOsO*sO*}", "queue",
             json_object_get(queue, "dead_letter_queue"), "ready", ready,
-            "unacknowledged", json_object_get(queue, "unacknowledged"),
-            "missing", json_object_get(queue, "missing"), "fed_by",
+            "unacknowledged", json_object_get(queue, "unacknowledged"), "held",
+            held, "missing", json_object_get(queue, "missing"), "fed_by",
             json_object_get(queue, "fed_by"), "refusal",
             lq_json_optional(queue, "refusal"));
 

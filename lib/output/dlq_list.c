@@ -105,6 +105,9 @@ static const char *note_text(struct lq_arena *arena, const struct lq_stock *row)
     if (row->missing) {
         return "missing: run 'lilyq apply'";
     }
+    if (row->held.value > 0) {
+        return "held messages arrive within 6 min, once there is room";
+    }
     if (row->refusal) {
         return row->refusal;
     }
@@ -167,13 +170,14 @@ static const char *feeders_text(struct lq_arena *arena,
     return text;
 }
 
-#define COLUMNS 12
+#define COLUMNS 13
 
 static const struct lq_column columns[COLUMNS] = {
     {"QUEUE", .stays = true},
     {"TYPE", .stays = true},
     {"READY", .is_number = true, .stays = true},
     {"UNACKED", .is_number = true},
+    {"HELD", .is_number = true},
     {"BYTES", .is_number = true},
     {"%", .is_number = true},
     {"LIMIT", .is_number = true},
@@ -193,18 +197,21 @@ static void fill_row(struct lq_arena *arena, const struct lq_stock_list *list,
                    : lq_shown(arena, type_of(row));
     cells[2] = figure_text(arena, row->ready);
     cells[3] = figure_text(arena, row->unacked);
-    cells[4] = figure_text(arena, row->bytes);
-    cells[5] = share_text(arena, row);
-    cells[6] = limit_text(arena, row);
-    cells[7] = figure_text(arena, row->consumers);
-    cells[8] =
+    cells[4] = row->held.known && row->held.value == 0
+                   ? ""
+                   : figure_text(arena, row->held);
+    cells[5] = figure_text(arena, row->bytes);
+    cells[6] = share_text(arena, row);
+    cells[7] = limit_text(arena, row);
+    cells[8] = figure_text(arena, row->consumers);
+    cells[9] =
         row->scan && row->scan->looked > 0
             ? lq_cell_age(row->scan->source,
                           list->now_millis - row->scan->oldest_millis, arena)
             : LQ_CELL_UNKNOWN;
-    cells[9] = reasons_text(arena, row->scan);
-    cells[10] = feeders_text(arena, row);
-    cells[11] = note_text(arena, row);
+    cells[10] = reasons_text(arena, row->scan);
+    cells[11] = feeders_text(arena, row);
+    cells[12] = note_text(arena, row);
 }
 
 /* Hides the columns that end after `width`; returns the first of them. */
@@ -317,6 +324,7 @@ static void write_row(struct lq_json *json, const struct lq_stock *row)
     lq_json_bool(json, "missing", row->missing);
     write_figure(json, "ready", row->ready);
     write_figure(json, "unacknowledged", row->unacked);
+    write_figure(json, "held", row->held);
     write_figure(json, "bytes", row->bytes);
     write_figure(json, "max_messages", bound_of(row));
     write_figure(json, "max_bytes", byte_bound_of(row));
@@ -369,6 +377,8 @@ static const struct {
     {"lilyq_dead_letters", "Messages that wait in a dead-letter queue."},
     {"lilyq_dead_letters_unacknowledged",
      "Messages that were delivered and not acknowledged."},
+    {"lilyq_dead_letters_held",
+     "Messages that other queues hold for a dead-letter queue."},
     {"lilyq_dead_letter_bytes",
      "Bytes in a dead-letter queue, as the broker counts them."},
     {"lilyq_dead_letters_max", "Messages that a dead-letter queue may hold."},
@@ -406,11 +416,9 @@ static enum lq_status write_metrics(const struct lq_stock_list *list,
         for (size_t i = 0; i < list->count; ++i) {
             const struct lq_stock *const row = &list->rows[i];
             /* in the order of the metrics */
-            const struct lq_count figures[] = {row->ready,
-                                               row->unacked,
-                                               row->bytes,
-                                               bound_of(row),
-                                               {true, row->missing}};
+            const struct lq_count figures[] = {
+                row->ready, row->unacked,  row->held,
+                row->bytes, bound_of(row), {true, row->missing}};
             const struct lq_count figure = figures[m];
 
             if (!figure.known) {

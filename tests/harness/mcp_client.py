@@ -15,7 +15,7 @@ MESSAGE = {"event_id", "died_at", "died_at_source", "reason", "code", "attempt",
            "content_kind", "bytes", "replays", "verdict", "message_id", "origin", "digest"}
 ORIGIN = {"source", "queue", "exchange", "routing_key", "error_type"}
 MEMBERS = {
-    "queues": {"queue", "ready", "unacknowledged", "missing"},
+    "queues": {"queue", "ready", "unacknowledged", "held", "missing"},
     "messages": MESSAGE,
     "summary": MESSAGE,
     "groups": {"key", "messages", "oldest", "newest"},

@@ -48,8 +48,13 @@ void lq_discover_planned(const struct lq_topology *plan,
     struct lq_map left_out = {.arena = arena};
 
     for (size_t i = 0; i < plan->logical_count; ++i) {
-        lq_array_add(rows, &(struct lq_stock){.logical = &plan->logicals[i]},
-                     arena);
+        struct lq_stock row = {.logical = &plan->logicals[i],
+                               .holders.item_size = sizeof(const char *)};
+
+        if (row.logical->entry->queue_type == LQ_QUORUM) {
+            lq_array_add(&row.holders, &row.logical->entry->name, arena);
+        }
+        lq_array_add(rows, &row, arena);
     }
     for (size_t i = plan->logical_count; i < whole->logical_count; ++i) {
         lq_map_keep(&left_out, whole->logicals[i].entry->name, rows);
@@ -98,10 +103,14 @@ static void add_node(const struct lq_queue_node *node, struct lq_arena *arena,
     const struct lq_queue_node *last = NULL;
 
     lq_array_init(&row.fed_by, sizeof(const char *));
+    lq_array_init(&row.holders, sizeof(const char *));
     for (const struct lq_queue_edge *edge = node->in; edge;
          edge = edge->next_in) {
         if (edge->from != node && edge->from != last) {
             lq_array_add(&row.fed_by, &edge->from->queue->name, arena);
+            if (lq_queue_is(edge->from, "quorum")) {
+                lq_array_add(&row.holders, &edge->from->queue->name, arena);
+            }
         }
         last = edge->from;
     }

@@ -190,9 +190,11 @@ static void sum_up(const struct lq_stock_list *list,
                                 : 0;
 
         out->missing += row->missing;
-        out->uncounted += !row->missing && !row->ready.known;
-        out->letters += row->total;
-        out->most = lq_max(row->total, out->most);
+        out->uncounted +=
+            !row->missing &&
+            (!row->ready.known || !(row->held.known || out->ready_only));
+        out->letters += row->total + row->held.value;
+        out->most = lq_max(row->total + row->held.value, out->most);
         out->scanned += row->scan ? row->scan->looked : 0;
         if (age > 0 && (uint64_t)age > out->oldest_millis) {
             out->oldest_millis = (uint64_t)age;
@@ -252,9 +254,9 @@ enum lq_status lq_dlq_list(struct lq_client *client,
     }
 
     results->list = list;
+    out->ready_only = !client->management;
     sum_up(list, out);
     out->vhost = lq_shown(arena, list->vhost);
-    out->ready_only = !client->management;
     if (job->partial || list->unscanned + list->incomplete == 0) {
         return LQ_OK;
     }

@@ -1,10 +1,12 @@
 #include "messages/dlq/stock.h"
 
 #include "broker/read/source.h"
+#include "broker/read/status.h"
 #include "broker/url.h"
 #include "compare/findings/answer.h"
 #include "compare/findings/unfinished.h"
 #include "core/base/map.h"
+#include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/json/check.h"
 #include "core/model/names.h"
@@ -121,8 +123,13 @@ static enum lq_status read_totals(const struct reading *reading,
                                   struct lq_map *out)
 {
     struct lq_client *const client = reading->client;
+    const struct lq_stock *const rows = reading->rows->items;
+    bool has_holders = false; /* which the filter leaves out */
 
-    if (reading->rows->count <= PAGE_SIZE && *reading->filter) {
+    for (size_t i = 0; i < reading->rows->count; ++i) {
+        has_holders |= rows[i].holders.count > 0;
+    }
+    if (reading->rows->count <= PAGE_SIZE && *reading->filter && !has_holders) {
         const json_t *items = NULL;
         uint64_t pages = 0;
         const enum lq_status status =
@@ -187,6 +194,37 @@ static void take_totals(const struct lq_map *all, struct lq_stock *row)
     }
 }
 
+/*
+ * Adds up the dead letters that wait in the holders of a row. The totals count
+ * delayed messages with them, and only the statistics tell the two apart.
+ */
+static enum lq_status count_held(const struct lq_client *client,
+                                 const struct lq_map *all, struct lq_stock *row)
+{
+    const struct lq_live vhost = {.arena = all->arena, .vhost = client->vhost};
+    enum lq_status status = LQ_OK;
+
+    row->held = (struct lq_count){.known = true};
+    for (size_t i = 0; i < row->holders.count && status == LQ_OK; ++i) {
+        const char *const name = lq_array_pointer(&row->holders, i);
+        const struct lq_queue_totals totals = lq_totals_of(all, name);
+        struct lq_count held = lq_totals_held(&totals);
+        const json_t *report = NULL;
+
+        if (held.value > 0) {
+            status =
+                lq_live_ask_report(client->management, &vhost, name, &report);
+        }
+        if (lq_count_in(report, "messages_delayed").known) {
+            held.value =
+                lq_min(held.value, lq_count_in(report, "messages_dlx").value);
+        }
+        row->held.known &= held.known || !totals.listed;
+        row->held.value += held.value;
+    }
+    return status;
+}
+
 static void warn_of_migration(const struct lq_topology *plan,
                               const struct lq_map *totals,
                               struct lq_diags *diags)
@@ -226,8 +264,9 @@ static enum lq_status read_rows(void *data)
         (void)lq_map_keep(&by_name, lq_stock_queue(&rows[i]), &rows[i]);
     }
     status = read_statistics(reading, &by_name);
-    for (size_t i = 0; i < reading->rows->count; ++i) {
+    for (size_t i = 0; i < reading->rows->count && status == LQ_OK; ++i) {
         take_totals(&totals, &rows[i]);
+        status = count_held(reading->client, &totals, &rows[i]);
     }
     return lq_arena_status(diags->arena, status);
 }

@@ -18,6 +18,8 @@ struct lq_stock {
     bool by_name;           /* only names show that, and that it is a DLQ */
     struct lq_count max_messages; /* unknown also if there is no limit */
     struct lq_count max_bytes;
+    /* const char *: the quorum queues that may hold dead letters for it */
+    struct lq_array holders;
     /* From the broker: */
     bool missing;          /* the broker has no such queue */
     const char *type;      /* "classic", "quorum", ...; NULL: not known */
@@ -25,6 +27,7 @@ struct lq_stock {
     struct lq_count unacked;
     uint64_t total; /* known messages in any state, those in `temporary` too */
     uint64_t temporary; /* messages in the temporary queue of a migration */
+    struct lq_count held; /* by the `holders`; not in `total` */
     struct lq_count bytes;
     struct lq_count consumers;
     bool limit_known;           /* the next is */
