@@ -240,6 +240,13 @@ static enum lq_status visit(struct lq_look *look, const char *check)
     }
     if (status == LQ_OK && !checks_only) {
         status = lq_look_at(look);
+        if (status == LQ_OK && look->queue.limits.quorum) {
+            status = lq_routing_open(session);
+        }
+        if (status == LQ_OK) {
+            status = lq_reading_warn_of_held(session,
+                                             look->logical->dead_letter_queue);
+        }
     }
     lq_session_close(session);
     return status;

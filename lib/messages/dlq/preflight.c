@@ -348,13 +348,19 @@ static size_t usable_limit(const struct lq_dlq_job *job,
     return SIZE_MAX;
 }
 
-/* Says how long the waiting retries keep their room in a target; or "". */
+/* Says how long waiting messages keep their room in a target; or "". */
 static const char *delay_clause(const struct lq_dlq_job *job,
                                 const struct lq_target_queue *target)
 {
     const struct lq_counted_queue *const source =
         lq_inflow_slowest(&target->inflow);
 
+    if (target->dead_letters > 0) {
+        return lq_format(arena_of(job),
+                         "; it holds %s for its dead-letter queue, which leave "
+                         "within 6 min once there is room",
+                         counted(job, target->dead_letters));
+    }
     if (!source || source->due_millis == LQ_NEVER) {
         return "";
     }
@@ -622,6 +628,29 @@ static enum lq_status confirm_length(struct lq_dlq_job *job,
     return status;
 }
 
+/*
+ * Held dead letters count towards a limit, and only the totals have them. They
+ * leave during a run that waits, so the throttle does not count them.
+ */
+static enum lq_status count_dead_letters(struct lq_session *session,
+                                         struct lq_target_queue *target)
+{
+    const struct lq_queue_limits *const limits = &target->info.limits;
+    struct lq_depth depth = lq_depth_of(target->queue);
+
+    if (!target->node || !limits->at_least_once || !lq_is_bounded(limits)) {
+        return LQ_OK;
+    }
+    enum lq_status status = lq_depth_read(session, &depth, 1);
+
+    if (status == LQ_OK && depth.held.value > 0) {
+        status = lq_depth_wait(session, &depth, 1, LQ_DEPTH_FRESH);
+        target->dead_letters = depth.held.value;
+        target->info.stats.ready = depth.ready + depth.held.value;
+    }
+    return status;
+}
+
 /* Where too few bytes would push messages out, a later report must agree. */
 static enum lq_status confirm_bytes(struct lq_session *session,
                                     const struct lq_target_queue *target)
@@ -726,6 +755,9 @@ enum lq_status lq_preflight(struct lq_dlq_job *job)
             }
             if (status == LQ_OK) {
                 status = confirm_length(job, at);
+            }
+            if (status == LQ_OK) {
+                status = count_dead_letters(&job->session, at);
             }
             usable = lq_min_size(usable, usable_limit(job, at));
         }

@@ -185,3 +185,39 @@ enum lq_status lq_reading_find_delayed(struct lq_session *session,
     }
     return status;
 }
+
+enum lq_status lq_reading_warn_of_held(struct lq_session *session,
+                                       const char *queue)
+{
+    const struct lq_queue_node *const node =
+        session->graph ? lq_graph_node(session->graph, queue) : NULL;
+    struct lq_map all = {.arena = NULL};
+    enum lq_status status = LQ_OK;
+
+    for (const struct lq_queue_edge *at = node ? node->in : NULL;
+         at && status == LQ_OK; at = at->next_in) {
+        const char *const name = at->from->queue->name;
+        const struct lq_queue_limits limits = lq_limits_of(&at->from->facts);
+
+        if (!limits.at_least_once ||
+            (at->next_in && at->next_in->from == at->from)) {
+            continue;
+        }
+        if (!all.arena) {
+            status = lq_totals_read(session->management, session->live.vhost,
+                                    session->diags, &all);
+        }
+        const struct lq_queue_totals totals = lq_totals_of(&all, name);
+        const uint64_t held = lq_totals_held(&totals).value;
+
+        if (held > 0) {
+            lq_warning(session->diags, NULL,
+                       "queue '%s' holds %s%s for queue '%s', to arrive within "
+                       "6 min once there is room",
+                       name, limits.has_delayed_retry ? "up to " : "",
+                       lq_counted(session->diags->arena, held, "more message"),
+                       queue);
+        }
+    }
+    return status;
+}

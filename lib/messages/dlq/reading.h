@@ -43,4 +43,11 @@ enum lq_status lq_reading_find_delayed(struct lq_session *session,
                                        const struct lq_queue_info *queue,
                                        uint64_t *count) LQ_CHECK;
 
+/*
+ * Warns of the dead letters that other queues hold for a queue, since they
+ * arrive minutes after it has room. Those of the last seconds may be missed.
+ */
+enum lq_status lq_reading_warn_of_held(struct lq_session *session,
+                                       const char *queue) LQ_CHECK;
+
 #endif

@@ -147,11 +147,16 @@ static void wait_for_room(struct replaying *replay,
         .way_out = "start more consumers, or interrupt the run",
         .cost = "an interrupt leaves the rest in the dead-letter queue"};
 
-    /* consumers cannot free the room that is kept for retries */
-    if (source && inflow->own.consumers > 0 &&
-        (inflow->own.ready.value == 0 ||
-         !lq_fits_quarters(lq_inflow_due(inflow), &target->info.limits,
-                           LQ_USABLE_QUARTERS))) {
+    /* consumers cannot free the room of held messages, or of retries */
+    if (target->dead_letters > 0 && inflow->own.ready.value == 0) {
+        advice.subject = lq_format(
+            arena, "the dead letters that queue '%s' holds to move on",
+            lq_job_shown(job, target->queue));
+        advice.way_out = "interrupt the run";
+    } else if (source && inflow->own.consumers > 0 &&
+               (inflow->own.ready.value == 0 ||
+                !lq_fits_quarters(lq_inflow_due(inflow), &target->info.limits,
+                                  LQ_USABLE_QUARTERS))) {
         advice.subject = lq_format(arena, "the retries in queue '%s' to expire",
                                    lq_job_shown(job, source->name));
         advice.millis = lq_min(advice.millis, source->due_millis);
