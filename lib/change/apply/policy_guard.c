@@ -1,5 +1,6 @@
 #include "change/apply/policy_guard.h"
 
+#include "change/loss/held.h"
 #include "change/loss/neighbour_limits.h"
 #include "change/loss/neighbours.h"
 #include "core/base/text.h"
@@ -52,6 +53,7 @@ enum lq_status lq_change_guard(struct lq_session *session,
 
     if (status == LQ_OK) {
         lq_losses_judge(change, out, consent, session->diags);
+        status = lq_refuse_full_targets(session, change, out);
     }
     for (size_t i = 0; status == LQ_OK && i < out->count; ++i) {
         struct lq_message_loss *const loss = lq_array_at(out, i);

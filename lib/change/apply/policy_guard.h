@@ -20,8 +20,8 @@ enum lq_status lq_policy_require_tag(const struct lq_client *client,
 
 /*
  * Finds, counts and judges the losses of a change, also those of the federation
- * links that it restarts. Refuses a later loss that has a `remedy`. As
- * lq_losses_count(), so LQ_OK even with refusals.
+ * links that it restarts. Refuses a later loss that has a `remedy`, and what
+ * loss/held.h finds. As lq_losses_count(), so LQ_OK even with refusals.
  */
 enum lq_status lq_change_guard(struct lq_session *session,
                                const struct lq_vhost_change *change,

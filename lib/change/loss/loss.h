@@ -31,6 +31,7 @@ struct lq_waiting {
     } way;
     const char *new_name; /* of the queue that replaces theirs; or NULL */
     bool overflows;       /* the migration has refused them for lack of room */
+    bool is_awaited; /* the run waits for them to expire, and then prunes */
 
     /* Without `counted`, the numbers are lower bounds. */
     bool counted;

@@ -93,6 +93,22 @@ static void note_retired(const struct vhost_check *check,
     }
 }
 
+/* Notes the drains of prune. A migration checks the room for its own. */
+static void note_awaited(const struct vhost_check *check)
+{
+    for (size_t i = 0; i < check->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&check->steps, i);
+        struct lq_waiting *const waiting =
+            step->kind == LQ_STEP_DRAIN && !step->replaced
+                ? lq_waiting_in(&check->change, step->name)
+                : NULL;
+
+        if (waiting) {
+            waiting->is_awaited = true;
+        }
+    }
+}
+
 void lq_run_add_risk(struct lq_steps_run *run, const char *vhost,
                      const char *code, const char *text,
                      struct lq_review_brief brief)
@@ -197,6 +213,7 @@ static enum lq_status check_vhost(struct vhost_check *check,
     if (arena->failed) {
         return LQ_NOMEM;
     }
+    note_awaited(check);
     if (deletions) {
         note_retired(check, deletions);
     }

@@ -1,0 +1,49 @@
+/*
+ * With at-least-once, a queue holds its dead letters while their target is
+ * full. Nothing is lost, but they count towards its own limit, and keep it from
+ * getting empty.
+ */
+#ifndef LQ_LOSS_HELD_H
+#define LQ_LOSS_HELD_H
+
+#include "change/loss/loss.h"
+
+/* A queue that needs room in a queue that it dead-letters to. */
+struct lq_room_need {
+    /* Each is of the last state that has the queue. */
+    const struct lq_queue_node *source;
+    const struct lq_queue_node *target;
+    /* The run waits until the source is empty. Otherwise, the source begins to
+       hold what a dead-letter queue refuses, and `cause` says why. */
+    bool is_awaited;
+    struct lq_loss_cause cause;
+};
+
+/* What a target has, and what the awaited queues have for it. */
+struct lq_room_use {
+    uint64_t messages; /* that count towards its limit */
+    uint64_t held;     /* among them */
+    uint64_t consumers;
+    uint64_t bytes;
+    uint64_t arriving;
+    uint64_t arriving_bytes;
+    const char *sender; /* an awaited queue that has messages; or NULL */
+};
+
+/* Lists the struct lq_room_need of a change, without I/O. */
+struct lq_array lq_room_needs_find(const struct lq_vhost_change *change);
+
+/* Whether a target is too full for a need. Pure. */
+bool lq_room_is_lacking(const struct lq_room_need *need,
+                        struct lq_room_use use);
+
+/*
+ * Counts the queues of the needs. Adds an error for each target that lacks
+ * room, and appends a refused struct lq_message_loss to `losses`. Connects and
+ * returns as lq_losses_count().
+ */
+enum lq_status lq_refuse_full_targets(struct lq_session *session,
+                                      const struct lq_vhost_change *change,
+                                      struct lq_array *losses) LQ_CHECK;
+
+#endif
