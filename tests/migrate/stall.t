@@ -1,7 +1,8 @@
 #!/bin/bash
 #
 # lilyq migrate warns when a full temporary queue may have stalled at-least-once
-# dead-lettering, and its advice works. The cases are in stall.py.
+# dead-lettering. Other commands count held messages, and refuse what these would
+# block. Each piece of advice works. The cases are in stall.py.
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"
