@@ -197,7 +197,8 @@ def a_policy_for_the_main_queue_alone_gives_a_third(test):
 
 def a_sufficient_policy_needs_none_of_lilyq(test, priority):
     set_policy(test, "theirs", r"^jobs(\.retry\.|$)", AT_LEAST_ONCE, priority)
-    set_policy(test, "letters", r"\.dlq\.", {"delivery-limit": 65535}, priority)
+    if broker.version() >= (4, 0):
+        set_policy(test, "letters", r"\.dlq\.", {"delivery-limit": 65535}, priority)
     for command in ["apply"], ["diff"], ["sync", "--yes"]:
         written = policy_writes(test, quorum(), *command)
         assert not written, written
