@@ -322,13 +322,19 @@ api PUT "policies/$vhost/tied" '{"pattern": "^a", "definition": {"max-length": 9
 run "$lilyq" diff "${relayed[@]}"
 has "$(<heads)" 'columns=name,vhost,policy' 'with a tie, the queues are asked'
 
+# retention QUEUE: the policies that name a queue
+retention() {
+    api GET "policies/$vhost" | jq -r --arg queue "$1" \
+        '[.[] | select(.pattern as $pattern | $queue | test($pattern)).name] | join(" ")'
+}
+
 new_vhost
 { queue work && queue idle; } >lilyq.ini
 on_broker apply "${retention[@]}" 1d
 { queue work && printf '[broker]\nforget = idle\n'; } >lilyq.ini
 on_broker apply "${retention[@]}" 1d
 on_broker apply --dry-run "${retention[@]}" 1d
-exits 0 'one apply takes the retention from a forgotten classic DLQ'
+is "$status $(retention idle.dlq.v2)" '0 lilyq-dlq-classic:idle' 'a forgotten DLQ keeps its policy'
 
 new_vhost
 { queue work && queue idle; } >lilyq.ini
@@ -336,13 +342,7 @@ on_broker apply "${retention[@]}" 1d
 contents | jq '{exchanges: [], queues: [.queues[] | select(.name == "idle.dlq.v2")]}' >d.json
 queue work >lilyq.ini
 on_broker apply "${retention[@]}" 1d d.json
-is "$status $(api GET "policies/$vhost" | grep -c idle)" '0 0' 'and from a classic DLQ that is now in definitions'
-
-# retention QUEUE: the policies that name a queue
-retention() {
-    api GET "policies/$vhost" | jq -r --arg queue "$1" \
-        '[.[] | select(.pattern as $pattern | $queue | test($pattern)).name] | join(" ")'
-}
+is "$status $(retention idle.dlq.v2)" '0 lilyq-dlq-classic:idle' 'so does one that is now in definitions'
 
 keeps='[broker]\npolicies = yes\ndlq_retention = 30d\n'
 new_vhost
@@ -361,7 +361,9 @@ is "$status $(retention two.dlq.v2)" '0 lilyq-dlq-classic:two' "and '--only' a D
 on_broker diff --only one quorum.ini
 exits 0 'diff agrees'
 on_broker sync --yes quorum.ini
-is "$status $(retention two.dlq.v2)" '0 lilyq-dlq:two' 'a full sync ends that policy'
+# Before 3.12, a policy applies to queues of both types, so that one still serves.
+is "$status $(retention two.dlq.v2)" "0 $(at_least 3.12 && echo lilyq-dlq || echo lilyq-dlq-classic):two" \
+    'a full sync leaves the quorum DLQ one policy'
 pika 'channel.basic_publish("", "two.dlq.v2", "waits")'
 on_broker sync --yes lilyq.ini
 is "$status $(retention two.dlq.v2)" '0 lilyq-dlq-classic:two' 'a DLQ that becomes classic keeps its retention'

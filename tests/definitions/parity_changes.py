@@ -227,9 +227,9 @@ def own_policy_missing(broker):
 
 @change(DRIFT, "--policies")
 def own_policy_different(broker):
-    broker.any("policies")["priority"] += 1
+    broker.any("policies")["priority"] -= 1
 
 
-@change(CONFLICT, "--policies", meant=(DRIFT, "a file may rank its policy below another's"))
+@change(DRIFT, "--policies", meant=(DRIFT, "only the policy of an entry repeats another"))
 def own_policy_outranked(broker):
     broker.policy(broker.other.name, {"max-length": 100000})
