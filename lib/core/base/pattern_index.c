@@ -15,6 +15,8 @@
 #define UNINDEXED_BYTES 256
 #define LITERAL_MAX 64 /* bytes; longer ones are cut in pieces */
 #define DEPTH_MAX 16   /* of groups */
+/* So many patterns are filed under one start; others need a rarer literal. */
+#define SAME_START_MAX 8
 
 /* The patterns that are filed under one literal. */
 struct posting {
@@ -27,13 +29,16 @@ struct literal_bucket {
     struct posting *first;
 };
 
+/* Where in a name a literal must stand. */
+enum literal_place { ANYWHERE, AT_LINE_END, AT_START, PLACE_COUNT };
+
 struct lq_pattern_index {
     struct lq_arena *arena;
     size_t capacity;
     size_t count;
-    struct lq_map buckets;               /* struct literal_bucket, by literal */
-    bool has_length[2][LITERAL_MAX + 1]; /* [1]: of a literal before '$' */
-    bool begins_literal[UCHAR_MAX + 1];  /* by folded byte */
+    struct lq_map buckets; /* struct literal_bucket, by literal */
+    bool has_length[PLACE_COUNT][LITERAL_MAX + 1];
+    bool begins_literal[UCHAR_MAX + 1]; /* by folded byte; not AT_START */
     size_t *unfiled; /* the ranks of the patterns without literals, ascending */
     size_t unfiled_count;
     size_t *found;  /* the last answer */
@@ -45,7 +50,7 @@ struct lq_pattern_index {
 
 struct required_literal {
     const char *text;
-    bool ends_line; /* a '$' follows it */
+    enum literal_place place;
     struct required_literal *next;
 };
 
@@ -92,7 +97,7 @@ static void offer(const struct pattern_reader *reader, const char *text,
 
     if (literal) {
         literal->text = lq_strndup(arena, text, length);
-        literal->ends_line = ends_line;
+        literal->place = ends_line ? AT_LINE_END : ANYWHERE;
         const struct literal_bucket *const bucket =
             lq_map_get(&reader->index->buckets, literal->text);
         keep_better(best, (struct literal_set){
@@ -111,13 +116,57 @@ static bool is_quantifier(char c)
     return is_one_of(c, "?*+{");
 }
 
-/* Bytes of the literal character at `at`: 1, 2 if escaped, or 0 for none. */
-static size_t literal_width(const char *at)
+/* Reads an escaped literal character such as \. or \xE4; as read_literal(). */
+static size_t read_escaped(const char *at, char *byte)
 {
-    if (*at == '\\') {
+    if (at[1] != 'x') {
+        *byte = at[1];
         return is_one_of(at[1], "\\^$.[]|()?*+{}-/:_#@ ") ? 2 : 0;
     }
-    return *at && !is_one_of(*at, "^$.[|()?*+{}") ? 1 : 0;
+    if (strspn(at + 2, "0123456789ABCDEFabcdef") < 2) {
+        return 0;
+    }
+    *byte = (char)strtoul((char[]){at[2], at[3], '\0'}, NULL, 16);
+    return *byte ? 4 : 0;
+}
+
+/* Reads the literal character at `at`. Returns its bytes there; 0 for none. */
+static inline size_t read_literal(const char *at, char *byte)
+{
+    static const bool is_special[UCHAR_MAX + 1] = {
+        ['\0'] = true, ['^'] = true, ['$'] = true, ['.'] = true, ['['] = true,
+        ['|'] = true,  ['('] = true, [')'] = true, ['?'] = true, ['*'] = true,
+        ['+'] = true,  ['{'] = true, ['}'] = true};
+
+    if (*at == '\\') {
+        return read_escaped(at, byte);
+    }
+    *byte = *at;
+    return is_special[(unsigned char)*at] ? 0 : 1;
+}
+
+static size_t literal_width(const char *at)
+{
+    char byte = '\0';
+
+    return read_literal(at, &byte);
+}
+
+const char *lq_pattern_start(const char *pattern,
+                             char start[LQ_PATTERN_START_SIZE])
+{
+    const bool is_anchored = *pattern == '^';
+    size_t length = 0;
+    size_t width = 0;
+
+    pattern += is_anchored;
+    while (is_anchored && length + 1 < LQ_PATTERN_START_SIZE &&
+           (width = read_literal(pattern, &start[length])) > 0) {
+        pattern += width;
+        ++length;
+    }
+    start[length] = '\0';
+    return pattern;
 }
 
 /* Reads literal characters, of which a quantifier takes the last. */
@@ -127,8 +176,9 @@ static void read_run(struct pattern_reader *reader, struct literal_set *best)
     size_t length = 0;
 
     while (length < LITERAL_MAX && literal_width(reader->at) > 0) {
-        reader->at += literal_width(reader->at);
-        run[length++] = fold(reader->at[-1]);
+        reader->at += read_literal(reader->at, &run[length]);
+        run[length] = fold(run[length]);
+        ++length;
     }
     offer(reader, run, length - is_quantifier(*reader->at),
           *reader->at == '$' && !is_quantifier(reader->at[1]), best);
@@ -295,9 +345,40 @@ static void file_under(struct lq_pattern_index *index,
             index->count, bucket->first ? bucket->first->count + 1 : 1,
             bucket->first};
         bucket->first = posting;
-        index->has_length[required->ends_line][strlen(literal)] = true;
-        index->begins_literal[(unsigned char)*literal] = true;
+        index->has_length[required->place][strlen(literal)] = true;
+        index->begins_literal[(unsigned char)*literal] |=
+            required->place != AT_START;
     }
+}
+
+/*
+ * Files a pattern such as ^NAME(\.suffix)?$ under its start, which is quick to
+ * read and to look up. False for other patterns, and if many share that start.
+ */
+static bool file_under_start(struct lq_pattern_index *index,
+                             const char *pattern)
+{
+    char start[LQ_PATTERN_START_SIZE];
+    const char *const rest = lq_pattern_start(pattern, start);
+    size_t length = 0;
+
+    if (!*start || !lq_has_prefix(rest, "(\\.") || strchr(rest, '|')) {
+        return false;
+    }
+    for (; length < LITERAL_MAX && start[length]; ++length) {
+        start[length] = fold(start[length]);
+    }
+    start[length] = '\0';
+    const struct literal_bucket *const bucket =
+        lq_map_get(&index->buckets, start);
+
+    if (bucket && bucket->first->count >= SAME_START_MAX) {
+        return false;
+    }
+    file_under(index,
+               &(struct required_literal){
+                   lq_strndup(index->arena, start, length), AT_START, NULL});
+    return true;
 }
 
 void lq_pattern_index_add(struct lq_pattern_index *index, const char *pattern)
@@ -307,6 +388,10 @@ void lq_pattern_index_add(struct lq_pattern_index *index, const char *pattern)
 
     if (pattern && (index->capacity > UNINDEXED_MAX ||
                     strlen(pattern) > UNINDEXED_BYTES)) {
+        if (file_under_start(index, pattern)) {
+            ++index->count;
+            return;
+        }
         literal = read_alternatives(&reader).first;
         literal = reader.failed || *reader.at ? NULL : literal;
     }
@@ -369,6 +454,14 @@ size_t lq_pattern_index_find(struct lq_pattern_index *index, const char *name,
     char part[LITERAL_MAX + 1];
     size_t count = 0;
 
+    for (size_t i = 0; index->buckets.count > 0 && i < LITERAL_MAX && name[i];
+         ++i) {
+        part[i] = fold(name[i]);
+        part[i + 1] = '\0';
+        if (index->has_length[AT_START][i + 1]) {
+            count = collect(index, part, count);
+        }
+    }
     for (; index->buckets.count > 0 && *name; ++name) {
         if (!index->begins_literal[(unsigned char)fold(*name)]) {
             continue;
@@ -376,8 +469,8 @@ size_t lq_pattern_index_find(struct lq_pattern_index *index, const char *name,
         for (size_t i = 0; i < LITERAL_MAX && name[i]; ++i) {
             part[i] = fold(name[i]);
             part[i + 1] = '\0';
-            if (index->has_length[0][i + 1] ||
-                (index->has_length[1][i + 1] &&
+            if (index->has_length[ANYWHERE][i + 1] ||
+                (index->has_length[AT_LINE_END][i + 1] &&
                  (!name[i + 1] || name[i + 1] == '\n'))) {
                 count = collect(index, part, count);
             }

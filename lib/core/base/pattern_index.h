@@ -10,6 +10,17 @@
 
 #include <stddef.h>
 
+/* Room for the longest name of a queue. */
+#define LQ_PATTERN_START_SIZE 256
+
+/*
+ * Copies the literal characters after the '^' that begins a pattern to `start`,
+ * without their escapes, and returns the rest of the pattern. A quantifier or
+ * '|' in that rest can make them optional. Without '^', `start` is empty.
+ */
+const char *lq_pattern_start(const char *pattern,
+                             char start[LQ_PATTERN_START_SIZE]);
+
 struct lq_pattern_index;
 
 /* An empty index for up to `capacity` patterns; NULL when out of memory. */

@@ -1,5 +1,6 @@
 #include "core/policy/pcre.h"
 
+#include "core/base/pattern_index.h"
 #include "core/base/pcre1.h"
 #include "core/base/text.h"
 
@@ -12,9 +13,14 @@
 #define MATCH_LIMIT 50000
 #define LENGTH_LIMIT ((size_t)64 * 1024)
 
-/* Bytes that stand for themselves in a pattern. */
-#define PLAIN_BYTES \
-    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_:/"
+/*
+ * What follows a literal name in the patterns that a broker may have thousands
+ * of. Each is compiled once, and matched from the end of that name: \G.
+ */
+#define END_ANCHOR "\\G"
+static const char *const common_ends[] = {
+    END_ANCHOR "(\\.retry\\.v2\\.[0-9]+ms)?(\\.lilyq-migrate)?\\z",
+    END_ANCHOR "(\\.lilyq-migrate)?\\z", END_ANCHOR "$"};
 
 /* The size of a table of PCRE2; all versions have the same layout. */
 #define CLASSES_SIZE ((size_t)1088)
@@ -81,12 +87,13 @@ static void set_latin1_classes(uint8_t classes[CLASSES_SIZE])
 struct lq_regex {
     struct lq_pcre *pcre;
     const char *text;
-    size_t start; /* bytes after '^' that begin each name that matches */
+    const char *start; /* begins each name that matches */
+    size_t start_length;
     pcre2_code *code;
     pcre2_code *latin1; /* the same with Latin-1 classes, once it is needed */
     bool spent;         /* it took too many steps */
     bool matches_all;   /* it is ".*", the usual pattern of a general policy */
-    const char *only_name; /* see find_only_name(); `code` is then NULL */
+    bool has_common_end; /* `text` and `code` are only that end, and shared */
 };
 
 struct lq_pcre {
@@ -95,6 +102,7 @@ struct lq_pcre {
     pcre2_compile_context *latin1;
     pcre2_match_context *limits;
     pcre2_match_data *match;
+    pcre2_code *ends[LQ_COUNT_OF(common_ends)]; /* each once it is needed */
     uint8_t classes[CLASSES_SIZE];
 };
 
@@ -102,6 +110,9 @@ static void free_shared(void *data)
 {
     struct lq_pcre *const pcre = data;
 
+    for (size_t i = 0; i < LQ_COUNT_OF(pcre->ends); ++i) {
+        pcre2_code_free(pcre->ends[i]);
+    }
     pcre2_match_data_free(pcre->match);
     pcre2_match_context_free(pcre->limits);
     pcre2_compile_context_free(pcre->plain);
@@ -156,47 +167,37 @@ static pcre2_code *compile_with(const struct lq_regex *regex,
 }
 
 /*
- * What follows may make the last character optional. Most patterns match few
- * names, and these bytes tell nearly all others.
+ * Notes the start of a pattern that `rest` cannot make optional. Most patterns
+ * match few names, and these bytes tell nearly all others.
  */
-static size_t find_start(const char *text)
+static void keep_start(struct lq_regex *regex, const char *start,
+                       const char *rest)
 {
-    const size_t length =
-        *text == '^' && !strchr(text, '|')
-            ? strspn(text + 1, PLAIN_BYTES)
-            : 0;
-    const char *const next = length ? text + 1 + length : text;
+    size_t length = strchr(rest, '|') ? 0 : strlen(start);
 
-    return length == 0 || strchr("$.", *next) || strncmp(next, "\\.", 2) == 0
-               ? length
-               : length - 1;
+    if (length > 0 && !strchr("$.", *rest) && !lq_has_prefix(rest, "(\\.")) {
+        --length;
+    }
+    regex->start = lq_strndup(regex->pcre->arena, start, length);
+    regex->start_length = strlen(regex->start);
 }
 
-/* The name in a pattern for a single queue, such as ^orders\.new$; or NULL. */
-static const char *find_only_name(const char *text, struct lq_arena *arena)
+/* Gives a pattern the shared code of `rest`, if that is a common end. */
+static void share_end(struct lq_regex *regex, const char *rest)
 {
-    char name[UINT8_MAX]; /* no name is longer */
-    size_t length = 0;
+    struct lq_pcre *const pcre = regex->pcre;
 
-    if (*text++ != '^') {
-        return NULL;
+    for (size_t i = 0; i < LQ_COUNT_OF(common_ends); ++i) {
+        if (lq_str_equal(rest, common_ends[i] + strlen(END_ANCHOR))) {
+            regex->text = common_ends[i];
+            if (!pcre->ends[i]) {
+                pcre->ends[i] = compile_with(regex, pcre->plain);
+            }
+            regex->code = pcre->ends[i];
+            regex->has_common_end = true;
+            return;
+        }
     }
-    while (*text && length < sizeof(name) &&
-           (strchr(PLAIN_BYTES, *text) || lq_has_prefix(text, "\\."))) {
-        text += *text == '\\';
-        name[length++] = *text++;
-    }
-    return length > 0 && lq_str_equal(text, "$") ? lq_copy(arena, name, length)
-                                                 : NULL;
-}
-
-/* '$' also matches before a line break that ends the name. */
-static bool is_only_name(const struct lq_regex *regex, const char *name)
-{
-    const size_t length = strlen(regex->only_name);
-
-    return strncmp(name, regex->only_name, length) == 0 &&
-           (!name[length] || lq_str_equal(name + length, "\n"));
 }
 
 static void free_pattern(void *data)
@@ -211,23 +212,27 @@ struct lq_regex *lq_regex_compile(const char *text, struct lq_arena *arena)
 {
     struct lq_pcre *const pcre = shared_of(arena);
     struct lq_regex *const regex = lq_alloc(arena, sizeof(*regex));
+    char start[LQ_PATTERN_START_SIZE];
 
-    if (!pcre || !regex || !lq_arena_defer(arena, free_pattern, regex)) {
+    if (!pcre || !regex) {
         return NULL;
     }
     /* U+0000 is C0 80 in texts; older brokers end a pattern there */
     if (strstr(text, "\xC0\x80") || strlen(text) > LENGTH_LIMIT) {
         return NULL;
     }
-    regex->only_name = find_only_name(text, arena);
-    if (regex->only_name) {
-        return regex;
-    }
+    const char *const rest = lq_pattern_start(text, start);
+
     regex->pcre = pcre;
-    regex->text = lq_pattern_for_pcre2(text, arena);
-    regex->start = find_start(regex->text);
-    regex->matches_all = lq_str_equal(text, ".*");
-    regex->code = compile_with(regex, pcre->plain);
+    keep_start(regex, start, rest);
+    if (regex->start_length > 0) {
+        share_end(regex, rest);
+    }
+    if (!regex->has_common_end && lq_arena_defer(arena, free_pattern, regex)) {
+        regex->text = lq_pattern_for_pcre2(text, arena);
+        regex->matches_all = lq_str_equal(text, ".*");
+        regex->code = compile_with(regex, pcre->plain);
+    }
     return regex->code ? regex : NULL;
 }
 
@@ -256,10 +261,11 @@ static enum lq_status prepare_latin1(struct lq_pcre *pcre)
 }
 
 static enum lq_match match_with(const struct lq_pcre *pcre,
-                                const pcre2_code *code, const char *name)
+                                const pcre2_code *code, const char *name,
+                                size_t offset)
 {
-    const int found = pcre2_match(code, (PCRE2_SPTR)name, strlen(name), 0, 0,
-                                  pcre->match, pcre->limits);
+    const int found = pcre2_match(code, (PCRE2_SPTR)name, strlen(name), offset,
+                                  0, pcre->match, pcre->limits);
 
     if (found >= 0) {
         return LQ_MATCH_YES;
@@ -278,17 +284,17 @@ enum lq_match lq_regex_match(struct lq_regex *regex, const char *name)
     if (regex && regex->matches_all) {
         return LQ_MATCH_YES;
     }
-    if (regex && regex->only_name) {
-        return is_only_name(regex, name) ? LQ_MATCH_YES : LQ_MATCH_NO;
-    }
-    if (regex && strncmp(name, regex->text + 1, regex->start) != 0) {
+    if (regex && strncmp(name, regex->start, regex->start_length) != 0) {
         return LQ_MATCH_NO;
+    }
+    if (regex && regex->has_common_end) {
+        return match_with(regex->pcre, regex->code, name, regex->start_length);
     }
     if (!regex || regex->spent) {
         return LQ_MATCH_UNKNOWN;
     }
     pcre = regex->pcre;
-    found = match_with(pcre, regex->code, name);
+    found = match_with(pcre, regex->code, name, 0);
     regex->spent = found == LQ_MATCH_UNKNOWN;
     if (regex->spent || !name[lq_ascii_length(name, strlen(name))]) {
         return found;
@@ -298,7 +304,7 @@ enum lq_match lq_regex_match(struct lq_regex *regex, const char *name)
     if (pcre->latin1 && !regex->latin1) {
         regex->latin1 = compile_with(regex, pcre->latin1);
     }
-    return regex->latin1 && match_with(pcre, regex->latin1, name) == found
+    return regex->latin1 && match_with(pcre, regex->latin1, name, 0) == found
                ? found
                : LQ_MATCH_UNKNOWN;
 }

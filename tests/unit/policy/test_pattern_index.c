@@ -73,6 +73,8 @@ static void leaves_out_no_pattern_that_matches(void **state)
                                          "\\E",
                                          "[^[:digit:]]",
                                          "[[:]",
+                                         "^a(\\.b)?",
+                                         "^\\x42(\\.|1)",
                                          "\\H"};
     static const char *const letters[] = {"a", "b", "1", ".", "A",
                                           "B", "]", "{", "\n"};
@@ -118,9 +120,13 @@ static void leaves_out_no_pattern_that_matches(void **state)
 static void tells_patterns_apart_by_any_part(void **state)
 {
     static const char *const ends[][2] = {
-        {"^production\\.(?:s", ")$"}, {"^production\\..*\\.s", "$"},
-        {"(s", "|other)$"},           {"^[[:alpha:]]+\\Q.s", "\\E$"},
-        {"(?i)^[a-z]+[.]S", "$"},     {"^(?!amq\\.)(?si:.*S", ")"}};
+        {"^production\\.(?:s", ")$"},
+        {"^production\\..*\\.s", "$"},
+        {"(s", "|other)$"},
+        {"^[[:alpha:]]+\\Q.s", "\\E$"},
+        {"(?i)^[a-z]+[.]S", "$"},
+        {"^(?!amq\\.)(?si:.*S", ")"},
+        {"^production\\.\\x73", "(\\.dlq)?\\z"}};
     struct lq_arena *const arena = &((struct fixture *)*state)->arena;
 
     for (size_t i = 0; i < COUNT(ends); ++i) {

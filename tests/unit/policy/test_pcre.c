@@ -68,6 +68,28 @@ static void knows_how_a_name_must_begin(void **state)
     assert_examples(*state, examples, COUNT(examples));
 }
 
+#define OR_TEMPORARY "(\\.lilyq-migrate)?\\z"
+#define OR_BUCKET "(\\.retry\\.v2\\.[0-9]+ms)?" OR_TEMPORARY
+
+static void matches_a_common_end_only_after_the_name(void **state)
+{
+    static const struct example examples[] = {
+        {"^a\\.b" OR_BUCKET, "a.b", LQ_MATCH_YES},
+        {"^a\\.b" OR_BUCKET, "a.b.retry.v2.5ms.lilyq-migrate", LQ_MATCH_YES},
+        {"^a\\.b" OR_BUCKET, "a.bc.retry.v2.5ms", LQ_MATCH_NO},
+        {"^a\\.b" OR_BUCKET, "a.b\n", LQ_MATCH_NO},
+        {"^a\\.b" OR_BUCKET, "a", LQ_MATCH_NO},
+        {"^a.b" OR_BUCKET, "a-b", LQ_MATCH_YES},
+        {"^ab?" OR_TEMPORARY, "a", LQ_MATCH_YES},
+        {"^\\xC3\\xA9\\+" OR_TEMPORARY, "\xC3\xA9+", LQ_MATCH_YES},
+        {"a" OR_TEMPORARY, "ba", LQ_MATCH_YES},
+        {OR_TEMPORARY, "a", LQ_MATCH_YES},
+        {"^ab$", "ab\n", LQ_MATCH_YES},
+    };
+
+    assert_examples(*state, examples, COUNT(examples));
+}
+
 static void matches_names_as_bytes(void **state)
 {
     static const struct example examples[] = {
@@ -268,6 +290,7 @@ int main(void)
         cmocka_unit_test(matches_simple_patterns_as_pcre2_does),
         TEST(matches_anywhere_in_a_name),
         TEST(knows_how_a_name_must_begin),
+        TEST(matches_a_common_end_only_after_the_name),
         TEST(matches_names_as_bytes),
         TEST(does_not_know_the_class_of_other_bytes),
         TEST(does_not_know_what_an_invalid_pattern_matches),
