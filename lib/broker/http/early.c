@@ -1,4 +1,4 @@
-/* GET requests that are sent together, and whose answers are read later. */
+/* Requests that are sent together, and whose answers are read later. */
 
 #include "broker/http/codes.h"
 #include "broker/http/link.h"
@@ -125,9 +125,10 @@ static struct lq_early *early_of(struct lq_management *management)
     return early && early->multi ? early : NULL;
 }
 
-/* Starts a request as the main handle would send it. */
+/* Starts a request as the main handle would send it; a PUT if it has a body. */
 static void start(const struct lq_management *management,
-                  struct early_request *request, const char *path)
+                  struct early_request *request, const char *path,
+                  const char *body)
 {
     struct lq_early *const early = management->early;
 
@@ -141,14 +142,17 @@ static void start(const struct lq_management *management,
     handle->deadline = management->deadline;
     handle->needs_basic = management->needs_basic;
     handle->uncompressed = management->uncompressed;
+    handle->method = body ? "PUT" : NULL;
+    handle->content = body;
     request->url = strdup(lq_management_full_url(management, path));
     request->is_running = request->url && !management->diags->arena->failed &&
                           !lq_management_prepare(handle, request->url) &&
                           !curl_multi_add_handle(early->multi, handle->easy);
 }
 
-void lq_management_send(struct lq_management *management,
-                        const char *const *paths, size_t count, uint64_t millis)
+/* `bodies` is NULL for GET requests. */
+static void send_all(struct lq_management *management, const char *const *paths,
+                     const char *const *bodies, size_t count, uint64_t millis)
 {
     struct lq_early *const early = early_of(management);
 
@@ -159,7 +163,8 @@ void lq_management_send(struct lq_management *management,
     for (size_t i = 0; i < LQ_EARLY_REQUESTS; ++i) {
         forget(early, &early->requests[i]);
         if (i < count && lq_management_is_plain(management, paths[i])) {
-            start(management, &early->requests[i], paths[i]);
+            start(management, &early->requests[i], paths[i],
+                  bodies ? bodies[i] : NULL);
         }
     }
     for (size_t i = 0; i < LQ_EARLY_REQUESTS; ++i) {
@@ -170,6 +175,28 @@ void lq_management_send(struct lq_management *management,
     if (lq_millis_until(early->expires) == 0) {
         give_up(early);
     }
+}
+
+void lq_management_send(struct lq_management *management,
+                        const char *const *paths, size_t count, uint64_t millis)
+{
+    send_all(management, paths, NULL, count, millis);
+}
+
+bool lq_management_send_puts(struct lq_management *management,
+                             const char *const *paths,
+                             const char *const *bodies, size_t count)
+{
+    for (size_t i = 0; i < count; ++i) {
+        if (!lq_management_is_plain(management, paths[i])) {
+            return false;
+        }
+    }
+    if (!early_of(management)) {
+        return false;
+    }
+    send_all(management, paths, bodies, count, LQ_NEVER);
+    return true;
 }
 
 /* The request for `url` whose answer still counts, or NULL. */

@@ -186,6 +186,15 @@ void lq_management_send(struct lq_management *management,
                         uint64_t millis);
 
 /*
+ * The same for PUT requests that are safe to repeat, and in any order. The
+ * caller must receive each answer, and keep the bodies until then. A request
+ * without an answer may have been accepted. False if none is sent.
+ */
+bool lq_management_send_puts(struct lq_management *management,
+                             const char *const *paths,
+                             const char *const *bodies, size_t count);
+
+/*
  * Waits for the answer to one of these paths, and gives it once. False unless
  * it is complete in time, and is the broker's document or refusal. It neither
  * retries nor reports: lq_management_get() does both.
