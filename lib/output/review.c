@@ -14,13 +14,15 @@
 
 /*
  * For estimates, rounded from lilyq-performance(7): the waits of each round of
- * deletions, the requests for each deleted queue, and the rate of a move.
+ * deletions, the requests for each deleted queue, the rate of a move, and the
+ * rate at which a broker matches queues with policies.
  */
 #define CLASSIC_ROUND_MILLIS 2000
 #define QUORUM_ROUND_MILLIS 5500
 #define CLASSIC_QUEUE_MILLIS 40
 #define QUORUM_QUEUE_MILLIS 150
 #define MOVED_PER_MILLI 5
+#define POLICY_MATCHES_PER_MILLI 300
 /* The round trips of the same, and of a move that has messages. */
 #define ROUND_TRIPS_PER_ROUND 45
 #define ROUND_TRIPS_PER_BACKLOG 8
@@ -702,6 +704,7 @@ const char *lq_duration_text(const struct lq_change_plan *plan,
         round = wait > round ? wait : round;
     }
     millis += messages / MOVED_PER_MILLI;
+    millis += plan->policy_matches / POLICY_MATCHES_PER_MILLI;
     const uint64_t network = network_millis(plan, messages);
 
     /* less may be a busy broker's delay, and would vary from run to run */

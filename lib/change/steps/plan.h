@@ -50,6 +50,9 @@ struct lq_change_plan {
     const char *vhost;
     const char *version;        /* of the broker; NULL: not known */
     uint64_t round_trip_millis; /* to the broker, rounded up; 0: not known */
+    /* How often its policy writes make the broker match a name with a pattern.
+     */
+    uint64_t policy_matches;
     /* What has shaped it, beside the files. */
     json_t *options; /* of LILYQ_OPTION_SAVED_OPTIONS, or NULL */
     const struct lq_earlier *against; /* or NULL */

@@ -171,6 +171,46 @@ static void note_round_trip(struct lq_change_plan *plan,
     }
 }
 
+/* At each write of a policy, a broker matches every queue with every policy. */
+static uint64_t count_policy_matches(const struct lq_steps_run *run)
+{
+    const struct lq_live *live = NULL;
+    struct lq_map present = {0};
+    int64_t queues = 0;
+    int64_t policies = 0;
+    uint64_t matches = 0;
+
+    for (size_t i = 0; i < run->plan.steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&run->plan.steps, i);
+        const char *const vhost = step->vhost ? step->vhost : run->plan.vhost;
+        const struct lq_live *const reading =
+            vhost ? lq_map_get(&run->survey.readings, vhost) : NULL;
+
+        if (!reading) {
+            continue;
+        }
+        if (reading != live) {
+            live = reading;
+            present = lq_policy_index(live, run->diags->arena);
+            queues = (int64_t)live->queues.count;
+            policies = (int64_t)live->policies.count;
+        }
+        queues += step->kind == LQ_STEP_DECLARE_QUEUE;
+        queues -= step->kind == LQ_STEP_DELETE_QUEUE;
+        if (step->kind == LQ_STEP_SET_POLICY) {
+            policies += !lq_map_get(&present, step->name);
+        } else if (step->kind == LQ_STEP_DELETE_POLICY) {
+            --policies;
+        } else {
+            continue;
+        }
+        if (queues > 0 && policies > 0) {
+            matches += (uint64_t)(queues * policies);
+        }
+    }
+    return matches;
+}
+
 /* Connects over AMQP, and proves that both URLs lead to one broker. */
 static enum lq_status connect_part(struct lq_steps_run *run,
                                    struct lq_run_part *part)
@@ -902,6 +942,7 @@ enum lq_status lq_run_plan(struct lq_steps_run *run)
         return status;
     }
     describe(run, before.items.count);
+    run->plan.policy_matches = count_policy_matches(run);
     /* a run without steps does not compare again */
     if (run->apply && run->plan.steps.items.count == 0) {
         remove_postponed(run);
