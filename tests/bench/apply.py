@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -131,7 +132,9 @@ def quorum(bench: Bench) -> None:
             ("large", size(100, 2), 1, declare_on_new_broker)):
         document = write_topology(topology, "quorum", count, options=version)
         name = f"{len(document['queues'])} quorum queues"
-        bench.ratio(*bench.measure(rounds, *jobs_for(f"{name}, new", new, API, IMPORT)))
+        # One entry is all the wait until the broker has saved its queues.
+        bench.ratio(*bench.measure(rounds, *jobs_for(f"{name}, new", new, API, IMPORT)),
+                    1 if count > 1 else None)
         with node.discarding() as stack:
             vhost = stack.enter_context(broker.Vhost("bench")).name
             declare_new(API, topology, vhost)
@@ -140,6 +143,76 @@ def quorum(bench: Bench) -> None:
             bench.ratio(*bench.measure(size(5), *jobs_for(f"{name}, again", repeat, API, IMPORT)))
             declare(IMPORT, topology, vhost)
             assert applied and policies(vhost) == applied, "the import sets other policies"
+
+
+def await_statistics(vhost: broker.Vhost) -> None:
+    """Wait for them, since until then a diff asks the broker for more."""
+    broker.wait_until(lambda: all("messages" in each for each in vhost.statistics()),
+                      "the broker has the first statistics of every queue")
+
+
+def quorum_diff(bench: Bench) -> None:
+    """Compare diff of 100 quorum entries with that of the same entries as classic queues."""
+    jobs = []
+    with node.discarding() as stack:
+        for name, kind in ("quorum", "quorum"), ("classic", "small"):
+            generate(f"{name}.ini", kind, size(100, 2))
+            vhost = stack.enter_context(broker.Vhost("bench"))
+            words = f"-q --owner bench {node.managed(vhost.name)} {name}.ini"
+            lilyq(f"apply {words}")
+            await_statistics(vhost)
+            # The last release takes this build's policies for drift.
+            jobs.append(Job(f"diff of {name} entries", command(f"diff {words}"),
+                            compared=name == "classic"))
+        bench.ratio(*bench.measure(size(9), *jobs), 3)
+
+
+def count_policy_writes(vhost: str, words: str) -> tuple[int, Sample]:
+    """Return how often a run sets or deletes a policy, and the run's figures."""
+    sent = []
+    with relay.Relay(broker.setting("API_PORT"), relay.Watch, sent.append) as api:
+        sample = lilyq(f"{words} -q --owner bench {node.managed(vhost, api.port)}")
+    return len(re.findall(rb"(?:PUT|DELETE) /api/policies/", b"".join(sent))), sample
+
+
+def one_more(bench: Bench) -> None:
+    """Limit the writes of policies for one more quorum entry, among 100 and among 300."""
+    for count in size(100, 2), size(300, 3):
+        generate("deployed.ini", "quorum", count)
+        generate("more.ini", "quorum", count + 1)
+        # The first place is the worst for policies that list their entries in order.
+        more = Path("more.ini").read_text().replace(f".{count + 1:05d}.", ".00000.")
+        head, *entries = more.split("\n[queue:")
+        Path("more.ini").write_text("\n[queue:".join([head, entries[-1], *entries[:-1]]))
+        with node.discarding() as stack:
+            vhost = stack.enter_context(broker.Vhost("bench")).name
+            lilyq(f"apply -q --owner bench {node.managed(vhost)} deployed.ini")
+            writes, sample = count_policy_writes(vhost, "apply more.ini")
+            assert writes > 0, "the new entry has got no policy"
+            bench.limit(f"one more entry among {count}, writes of policies", writes, 3)
+            bench.figure("seconds", sample.seconds)
+
+
+def first_policies(bench: Bench) -> None:
+    """Give policies to 100 existing entries, beside the broker's import of these policies."""
+    def give(by_import: bool) -> Sample:
+        with node.discarding() as stack:
+            vhost = stack.enter_context(broker.Vhost("bench")).name
+            lilyq(f"apply -q --no-policies --owner bench {node.managed(vhost)} large.ini")
+            if by_import:
+                return declare(IMPORT, "policies", vhost)
+            writes, sample = count_policy_writes(vhost, "apply large.ini")
+            bench.limit("writes of policies for each entry", writes / count, 2)
+            return sample
+
+    count = size(100, 2)
+    version = f"--broker-version {broker.setting('VERSION')}"
+    document = write_topology("large", "quorum", count, options=version)
+    Path("policies.json").write_text(json.dumps({"policies": document["policies"]}))
+    # The last release lists many entries in each of a few policies, which is another job.
+    bench.ratio(*bench.measure(
+        1, Job(f"apply, policies for {count} entries", partial(give, False), compared=False),
+        baseline(IMPORT, partial(give, True))))
 
 
 def measure_repeats(bench: Bench, vhost: str) -> None:
@@ -226,9 +299,7 @@ def drift(bench: Bench) -> None:
         vhost = stack.enter_context(broker.Vhost("bench"))
         options = f"--owner bench {node.managed(vhost.name)}"
         lilyq(f"apply -q {options} deployed.ini")
-        # Until then, a diff in sync reads the counts of all queues, which flatters the ratio.
-        broker.wait_until(lambda: all("messages" in each for each in vhost.statistics()),
-                          "the broker has the first statistics of every queue")
+        await_statistics(vhost)
         for verb, name, *ending in (("diff", "diff with drift", 3, "1 different"),
                                     ("apply", "refused apply", 4, "lilyq sync")):
             jobs = bench.measure(size(7), Job(name, partial(drifted, verb, *ending)),
@@ -337,4 +408,5 @@ def connections(bench: Bench) -> None:
         bench.limit(f"{verb}, connections for {len(names)} vhosts, as for 2", count, few[verb])
 
 
-PARTS = (one_entry, connections, again, drift, changed_key, first, quorum, whole_file)
+PARTS = (one_entry, connections, again, drift, changed_key, first, quorum, quorum_diff, one_more,
+         first_policies, whole_file)

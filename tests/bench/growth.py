@@ -129,6 +129,20 @@ def copies(bench: Bench) -> None:
         bench.growth(ROUNDS, job, tenth)
 
 
+def entry_policies(bench: Bench) -> None:
+    """Measure quorum entries, each of which has two policies."""
+    largest = timing.size(4000, 100)
+    for size in largest, largest // 10:
+        timing.generate(f"{size}.ini", "quorum", size, 0)
+        timing.save_plan(f"{size}.json", f"-o definitions {size}.ini")
+    for words in (PLAN + " -q {0}.ini", "lint --definitions {0}.json {0}.ini",
+                  "diff --definitions {0}.json {0}.ini"):
+        # The last release takes this build's policies for drift.
+        job = Job(f"{words.split()[0]}, {largest} quorum entries", command(words.format(largest)),
+                  compared=False)
+        bench.growth(ROUNDS, job, command(words.format(largest // 10)))
+
+
 def references(bench: Bench) -> None:
     """Measure definitions whose objects refer to each other."""
     diff = "diff --owns-vhost --definitions {0} {1}"
@@ -202,4 +216,4 @@ def sections(bench: Bench) -> None:
             bench.growth(ROUNDS, job, command(words.format(largest // 10)))
 
 
-PARTS = (lint, copies, references, winners, sections)
+PARTS = (lint, copies, entry_policies, references, winners, sections)
