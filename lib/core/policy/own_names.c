@@ -2,7 +2,6 @@
 
 #include "core/base/pattern.h"
 #include "core/base/text.h"
-#include "core/model/names.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,17 +10,14 @@
 #define FIRST_COPY_NUMBER 100001
 #define LAST_COPY_NUMBER 110000
 
-#define OR_TEMPORARY "(\\" LQ_TEMPORARY_SUFFIX ")?\\z"
-
 static const struct {
     const char *word;        /* in the policy's name */
     const char *pattern_end; /* follows the entry's name */
 } kinds[] = {
-    [LQ_POLICY_AT_LEAST_ONCE] = {"at-least-once",
-                                 "(\\.retry\\.v2\\.[0-9]+ms)?" OR_TEMPORARY},
-    [LQ_POLICY_DLQ] = {"dlq", "\\.dlq\\.v2" OR_TEMPORARY},
-    [LQ_POLICY_DLQ_CLASSIC] = {"dlq-classic", "\\.dlq\\.v2" OR_TEMPORARY},
-    [LQ_POLICY_MAIN] = {"main", OR_TEMPORARY}};
+    [LQ_POLICY_AT_LEAST_ONCE] = {"at-least-once", LQ_OR_BUCKET LQ_OR_TEMPORARY},
+    [LQ_POLICY_DLQ] = {"dlq", "\\.dlq\\.v2" LQ_OR_TEMPORARY},
+    [LQ_POLICY_DLQ_CLASSIC] = {"dlq-classic", "\\.dlq\\.v2" LQ_OR_TEMPORARY},
+    [LQ_POLICY_MAIN] = {"main", LQ_OR_TEMPORARY}};
 
 const char *lq_entry_policy_name(enum lq_policy_kind kind, const char *entry,
                                  struct lq_arena *arena)

@@ -7,10 +7,15 @@
 #ifndef LQ_POLICY_OWN_NAMES_H
 #define LQ_POLICY_OWN_NAMES_H
 
+#include "core/model/names.h"
 #include "core/model/topology.h"
 
 /* What the name of each begins with. */
 #define LQ_OWN_POLICY_PREFIX "lilyq-"
+
+/* How the patterns end. policy/pcre.c compiles these once for all entries. */
+#define LQ_OR_BUCKET "(\\.retry\\.v2\\.[0-9]+ms)?"
+#define LQ_OR_TEMPORARY "(\\" LQ_TEMPORARY_SUFFIX ")?\\z"
 
 /* The name of an entry's policy of that kind. */
 const char *lq_entry_policy_name(enum lq_policy_kind kind, const char *entry,

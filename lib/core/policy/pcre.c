@@ -3,6 +3,7 @@
 #include "core/base/pattern_index.h"
 #include "core/base/pcre1.h"
 #include "core/base/text.h"
+#include "core/policy/own_names.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -19,8 +20,8 @@
  */
 #define END_ANCHOR "\\G"
 static const char *const common_ends[] = {
-    END_ANCHOR "(\\.retry\\.v2\\.[0-9]+ms)?(\\.lilyq-migrate)?\\z",
-    END_ANCHOR "(\\.lilyq-migrate)?\\z", END_ANCHOR "$"};
+    END_ANCHOR LQ_OR_BUCKET LQ_OR_TEMPORARY, END_ANCHOR LQ_OR_TEMPORARY,
+    END_ANCHOR "$"};
 
 /* The size of a table of PCRE2; all versions have the same layout. */
 #define CLASSES_SIZE ((size_t)1088)
