@@ -1,5 +1,6 @@
 #include "compare/findings/compare.h"
 #include "compare/lint/run.h"
+#include "core/base/pattern_index.h"
 #include "core/base/text.h"
 #include "core/state/live.h"
 
@@ -128,24 +129,72 @@ const char *lq_lint_unsupported(const struct lq_live *live,
                : NULL;
 }
 
+/* A policy that some type of queue may ignore. */
+struct ignored_policy {
+    const struct lq_live_policy *policy;
+    const char *classic_key; /* of lq_lint_unsupported() */
+    const char *quorum_key;
+    struct lq_regex *pattern;
+    struct lq_array queues; /* const struct lq_queue *, that it may match */
+};
+
+/* Finds the struct ignored_policy of a list, and the queues of each. */
+static struct lq_array find_ignored(const struct lq_lint_run *run,
+                                    const struct lq_array *policies)
+{
+    const struct lq_live *const live = run->settings->live;
+    struct lq_array found = {.item_size = sizeof(struct ignored_policy)};
+    struct lq_pattern_index *const index =
+        lq_pattern_index_new(policies->count, run->arena);
+
+    for (size_t i = 0; index && i < policies->count; ++i) {
+        const struct lq_live_policy *const at = lq_live_policy_at(policies, i);
+        struct ignored_policy item = {
+            at, lq_lint_unsupported(live, at, LQ_TARGET_CLASSIC),
+            lq_lint_unsupported(live, at, LQ_TARGET_QUORUM),
+            .queues.item_size = sizeof(void *)};
+
+        if (item.classic_key || item.quorum_key) {
+            item.pattern = lq_regex_compile(at->pattern, run->arena);
+        }
+        if (item.pattern) {
+            lq_array_add(&found, &item, run->arena);
+            lq_pattern_index_add(index, at->pattern);
+        }
+    }
+    for (size_t i = 0; found.count > 0 && !run->arena->failed &&
+                       i < run->topology->queue_count;
+         ++i) {
+        const struct lq_queue *const queue = &run->topology->queues[i];
+        const size_t *numbers = NULL;
+        const size_t count =
+            lq_pattern_index_find(index, queue->name, &numbers);
+
+        for (size_t k = 0; k < count; ++k) {
+            struct ignored_policy *const item = lq_array_at(&found, numbers[k]);
+
+            lq_array_add(&item->queues, &queue, run->arena);
+        }
+    }
+    return found;
+}
+
 /* Reports the first queue of each entry that a policy matches in vain. */
 static void check_policy(struct lq_lint_run *run,
-                         const struct lq_live_policy *policy, bool by_operator,
+                         const struct ignored_policy *item, bool by_operator,
                          enum lq_queue_type type)
 {
     const char *const key =
-        lq_lint_unsupported(run->settings->live, policy, lq_target_of(type));
+        type == LQ_QUORUM ? item->quorum_key : item->classic_key;
     const struct lq_logical *reported = NULL;
-    struct lq_regex *const pattern =
-        key ? lq_regex_compile(policy->pattern, run->arena) : NULL;
 
-    for (size_t i = 0; pattern && i < run->topology->queue_count; ++i) {
-        const struct lq_queue *const queue = &run->topology->queues[i];
+    for (size_t i = 0; key && i < item->queues.count; ++i) {
+        const struct lq_queue *const queue = lq_array_pointer(&item->queues, i);
         enum lq_match matches = LQ_MATCH_NO;
 
         if (queue->logical != reported && queue->ownership != LQ_EXTERNAL &&
             queue->logical->entry->queue_type == type) {
-            matches = lq_regex_match(pattern, queue->name);
+            matches = lq_regex_match(item->pattern, queue->name);
         }
         if (matches == LQ_MATCH_YES) {
             reported = queue->logical;
@@ -154,7 +203,7 @@ static void check_policy(struct lq_lint_run *run,
                 "%spolicy '%s' matches '%s', but is not applied to it: %s "
                 "queues do not support %s, so none of its keys is in force",
                 by_operator ? "operator " : "",
-                lq_shown(run->arena, policy->name), queue->name,
+                lq_shown(run->arena, item->policy->name), queue->name,
                 lq_queue_type_word(type), lq_shown(run->arena, key));
         }
     }
@@ -168,14 +217,13 @@ void lq_lint_unapplied(struct lq_lint_run *run)
         return;
     }
     for (int by_operator = 0; by_operator < 2; ++by_operator) {
-        const struct lq_array *const policies =
-            by_operator ? &live->operator_policies : &live->policies;
+        const struct lq_array ignored = find_ignored(
+            run, by_operator ? &live->operator_policies : &live->policies);
 
-        for (size_t i = 0; i < policies->count; ++i) {
-            check_policy(run, lq_live_policy_at(policies, i), by_operator,
+        for (size_t i = 0; i < ignored.count; ++i) {
+            check_policy(run, lq_array_at(&ignored, i), by_operator,
                          LQ_CLASSIC);
-            check_policy(run, lq_live_policy_at(policies, i), by_operator,
-                         LQ_QUORUM);
+            check_policy(run, lq_array_at(&ignored, i), by_operator, LQ_QUORUM);
         }
     }
 }

@@ -103,16 +103,22 @@ void lq_token_sort(const char **names, size_t count, enum lq_grain grain)
 
 void lq_token_escape(struct lq_buffer *buffer, const char *text, size_t length)
 {
+    size_t added = 0; /* bytes of the text */
+
     for (size_t i = 0; i < length; ++i) {
         const unsigned char byte = (unsigned char)text[i];
 
         if (byte >= 0x80) {
+            lq_buffer_add_bytes(buffer, text + added, i - added);
             lq_buffer_add(buffer, lq_format(buffer->arena, "\\x%02X", byte));
-        } else {
-            lq_buffer_add(buffer, strchr(SPECIAL, text[i]) ? "\\" : "");
-            lq_buffer_add_bytes(buffer, &text[i], 1);
+            added = i + 1;
+        } else if (strchr(SPECIAL, byte)) {
+            lq_buffer_add_bytes(buffer, text + added, i - added);
+            lq_buffer_add(buffer, "\\");
+            added = i;
         }
     }
+    lq_buffer_add_bytes(buffer, text + added, length - added);
 }
 
 /* Alternative pieces at one position that are followed by the same tail. */
