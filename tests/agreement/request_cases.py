@@ -174,9 +174,37 @@ def quorum_queues_are_listed_twice(test):
     assert len(lists) == 2, lists
 
 
+def many_new_policies_are_all_set(test, loses_a_write):
+    """A policymaker sets each policy once, and repeats a write that has not arrived."""
+    user, puts, lost = f"{test.vhost.name}-user", [], []
+    test.vhost.put_user(user, broker.setting("PASSWORD"), "policymaker")
+    broker.api("PUT", f"permissions/{test.vhost.name}/{user}",
+               dict.fromkeys(("configure", "write", "read"), ".*"))
+    test.file.write_text("".join(entry(name, queue_type="quorum") for name in NAMES[:16]))
+
+    class Counting(relay.Link):
+        def forward(self, side, data):
+            if data.startswith(b"PUT /api/policies/"):
+                puts.append(self)
+                if loses_a_write and data.split()[1].endswith(b"once%3Aq3") and not lost:
+                    lost.append(self)
+                    data = b"no request\r\n\r\n"
+            return super().forward(side, data)
+
+    with relay.Relay(broker.setting("API_PORT"), Counting) as api:
+        test.lilyq.ports["API_PORT"] = api.port
+        test.lilyq.require("apply", "--policies", "--username", user, test.file)
+    names = {each["name"] for each in broker.api("GET", f"policies/{test.vhost.name}")}
+    assert names >= {f"lilyq-at-least-once:{name}" for name in NAMES[:16]}, names
+    assert len(lost) == loses_a_write
+    assert len(puts) > len(names) if loses_a_write else len(puts) == len(names), len(puts)
+
+
 if __name__ == "__main__":
     sys.exit(run_cases([(drift_costs_few_requests, form, tag)
                         for form in ("entries", "definitions")
                         for tag in ("administrator", "management")]
                        + [(sources_of_dead_letters_are_counted,),
-                          (quorum_queues_are_listed_twice,)]))
+                          (quorum_queues_are_listed_twice,),
+                          (many_new_policies_are_all_set, False),
+                          (many_new_policies_are_all_set, True)]))

@@ -1,6 +1,8 @@
 #include "change/apply/policies.h"
 
 #include "broker/url.h"
+#include "core/base/hooks.h"
+#include "core/base/long_wait.h"
 #include "core/json/parse.h"
 #include "core/model/names.h"
 #include "core/model/violations.h"
@@ -11,6 +13,11 @@
 
 /* No broker knows this key, so a policy with it is validated but never set. */
 #define BARRIER_KEY "lilyq-validate-only"
+
+/* From so many writes on, they show their progress, and may go together. */
+#define MANY_WRITES 16
+/* After slower writes, the broker is too busy to take several at once. */
+#define QUICK_MILLIS 500
 
 /* Reports why a policy was not set, or may not have been. */
 static void fail(struct lq_policy_job *job, size_t index,
@@ -59,6 +66,13 @@ static const char *path_of(const struct lq_policy_job *job, const char *policy)
                      lq_url_encode(arena, policy));
 }
 
+static const char *body_of(const struct lq_policy_job *job,
+                           const struct lq_policy *policy)
+{
+    return lq_json_print(lq_policy_json(policy), JSON_COMPACT,
+                         job->diags->arena);
+}
+
 /* Sets the policy at `index`, or a copy of it, and records the outcome. */
 static enum lq_status put(struct lq_policy_job *job, size_t index,
                           const struct lq_policy *policy,
@@ -66,8 +80,7 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
 {
     struct lq_arena *const arena = job->diags->arena;
     const char *const path = path_of(job, policy->name);
-    const char *const body =
-        lq_json_print(lq_policy_json(policy), JSON_COMPACT, arena);
+    const char *const body = body_of(job, policy);
     struct lq_response response;
     enum lq_status status = lq_arena_status(arena, LQ_OK);
 
@@ -228,57 +241,71 @@ struct write_range {
     size_t end;
 };
 
-static size_t count_writes(const struct lq_policy_job *job)
+/* Gives a job that lq_policy_job_plan() has not ordered the order of its list.
+ */
+static struct lq_write_order order_as_listed(const struct lq_policy_job *job)
 {
-    size_t count = 0;
+    struct lq_arena *const arena = job->diags->arena;
+    struct lq_array writes = {.item_size = sizeof(struct lq_policy_write *)};
 
     for (size_t i = 0; job->policies && i < job->policies->count; ++i) {
-        count += job->steps[i].need != LQ_POLICY_KEEP;
+        if (job->steps[i].need != LQ_POLICY_KEEP) {
+            const struct lq_policy_write write = {&job->policies->list[i],
+                                                  .meets_existing = true};
+            const void *const copy = lq_clone(arena, &write, sizeof(write));
+
+            lq_array_add(&writes, &copy, arena);
+        }
     }
-    return count;
+    return (struct lq_write_order){.writes = writes.items,
+                                   .count = writes.count,
+                                   .early_count = writes.count};
 }
 
 /* The index of the policy at a position; SIZE_MAX for an operator policy. */
 static size_t index_at(const struct lq_policy_job *job, size_t position)
 {
-    size_t index = 0;
+    const struct lq_policy_write *const write = job->order.writes[position];
 
-    if (job->order.writes) {
-        const struct lq_policy_write *const write = job->order.writes[position];
+    return write->is_operator ? SIZE_MAX
+                              : (size_t)(write->wanted - job->policies->list);
+}
 
-        return write->is_operator
-                   ? SIZE_MAX
-                   : (size_t)(write->wanted - job->policies->list);
+/* Orders pointers to steps by the priority of what they replace. */
+static int compare_handovers(const void *left, const void *right)
+{
+    const struct lq_policy_step *const a = *(void *const *)left;
+    const struct lq_policy_step *const b = *(void *const *)right;
+
+    if (a->replaced->priority < b->replaced->priority) {
+        return -1;
     }
-    while (job->steps[index].need == LQ_POLICY_KEEP || position-- > 0) {
-        ++index;
-    }
-    return index;
+    return a->replaced->priority > b->replaced->priority ? 1
+                                                         : (a > b) - (a < b);
 }
 
 /* Deletes the least priority first, so that no other copy comes into force. */
 static enum lq_status delete_handovers(const struct lq_policy_job *job,
                                        struct write_range range)
 {
-    enum lq_status status = LQ_OK;
+    struct lq_array steps = {.item_size = sizeof(struct lq_policy_step *)};
 
-    while (status == LQ_OK) {
-        size_t least = SIZE_MAX;
+    for (size_t i = range.first; i < range.end; ++i) {
+        const size_t index = index_at(job, i);
 
-        for (size_t i = range.first; i < range.end; ++i) {
-            const size_t index = index_at(job, i);
-
-            if (index != SIZE_MAX && job->steps[index].replaced &&
-                (least == SIZE_MAX || job->steps[index].replaced->priority <
-                                          job->steps[least].replaced->priority)) {
-                least = index;
-            }
+        if (index != SIZE_MAX && job->steps[index].replaced) {
+            lq_array_add(&steps, &(void *){&job->steps[index]},
+                         job->diags->arena);
         }
-        if (least == SIZE_MAX) {
-            break;
-        }
-        status = delete_handover(job, least);
-        job->steps[least].replaced = NULL;
+    }
+    lq_array_sort(&steps, compare_handovers);
+    enum lq_status status = lq_arena_status(job->diags->arena, LQ_OK);
+
+    for (size_t i = 0; i < steps.count && status == LQ_OK; ++i) {
+        struct lq_policy_step *const step = lq_array_pointer(&steps, i);
+
+        status = delete_handover(job, (size_t)(step - job->steps));
+        step->replaced = NULL;
     }
     return status;
 }
@@ -287,11 +314,9 @@ static enum lq_status delete_handovers(const struct lq_policy_job *job,
 static enum lq_status await_queues(const struct lq_policy_job *job,
                                    size_t position)
 {
-    const struct lq_array *const names =
-        job->order.writes ? &job->order.writes[position]->awaited : NULL;
+    const struct lq_array *const names = &job->order.writes[position]->awaited;
 
-    return names ? lq_policies_await(job->client, names->items, names->count)
-                 : LQ_OK;
+    return lq_policies_await(job->client, names->items, names->count);
 }
 
 static enum lq_status write_at(struct lq_policy_job *job, size_t position,
@@ -314,6 +339,123 @@ static enum lq_status write_at(struct lq_policy_job *job, size_t position,
     return status;
 }
 
+/*
+ * Whether a write may reach the broker before or after its neighbours: it is of
+ * an entry policy that matches nothing yet, and that no other must follow.
+ */
+static bool is_independent(const struct lq_policy_write *write)
+{
+    return !write->is_operator && !write->meets_existing && !write->replaced &&
+           write->awaited.count == 0 &&
+           write->wanted->kind != LQ_POLICY_DEFINED &&
+           write->wanted->kind != LQ_POLICY_MAIN;
+}
+
+/*
+ * Sends the first writes of a range together, if they are independent. Returns
+ * how many of them in a row the broker has accepted. If that is none, the
+ * caller repeats the first alone, which tells why it fails.
+ */
+static size_t write_together(struct lq_policy_job *job,
+                             struct write_range range)
+{
+    struct lq_management *const management = job->client->management;
+    const char *paths[LQ_EARLY_REQUESTS] = {NULL};
+    const char *bodies[LQ_EARLY_REQUESTS] = {NULL};
+    size_t count = 0;
+    size_t accepted = 0;
+
+    for (; count < LQ_EARLY_REQUESTS && range.first + count < range.end &&
+           is_independent(job->order.writes[range.first + count]);
+         ++count) {
+        const struct lq_policy *const policy =
+            job->order.writes[range.first + count]->wanted;
+
+        paths[count] = path_of(job, policy->name);
+        bodies[count] = body_of(job, policy);
+    }
+    if (count < 2 || lq_client_is_stopped(job->client) ||
+        !lq_management_send_puts(management, paths, bodies, count)) {
+        return 0;
+    }
+    for (size_t i = 0; i < count; ++i) {
+        const size_t index = index_at(job, range.first + i);
+        struct lq_response response;
+
+        if (!lq_management_receive(management, paths[i], &response)) {
+            (void)take(job, index, LQ_LOST, &response);
+        } else if (response.status < 300) {
+            (void)take(job, index, LQ_OK, &response);
+            accepted += accepted == i;
+        }
+    }
+    return accepted;
+}
+
+/* Shows how many writes of a range are made; the last took `millis` each. */
+static void show_progress(const struct lq_policy_job *job,
+                          struct write_range range, size_t made,
+                          uint64_t millis, struct lq_long_wait *wait)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    const size_t count = range.end - range.first;
+
+    if (count >= MANY_WRITES) {
+        lq_hooks_progress(job->client->hooks, made, count);
+    }
+    if (made == count || !lq_long_wait_is_due(wait, lq_now_millis())) {
+        return;
+    }
+    const struct lq_wait_advice advice = {
+        .subject = lq_format(arena,
+                             "the broker to apply %zu more of %zu policies to "
+                             "its queues",
+                             count - made, count),
+        .millis = millis * (count - made),
+        .is_estimate = true,
+        .way_out = "interrupt the run",
+        .cost = "the next run sets the rest"};
+
+    lq_hooks_notice(job->client->hooks, lq_long_wait_text(&advice, arena));
+}
+
+/* Makes the writes of a range in their order, up to the first failure. */
+static enum lq_status write_in_order(struct lq_policy_job *job,
+                                     struct write_range range,
+                                     struct write_range phase,
+                                     struct lq_diags *errors)
+{
+    struct lq_long_wait wait = {.began = lq_now_millis()};
+    /* the first goes alone, so that a user who may not write is refused once */
+    bool is_quick = false;
+    enum lq_status status = LQ_OK;
+
+    for (size_t next = range.first; next < range.end && status == LQ_OK;) {
+        const uint64_t began = lq_now_millis();
+        size_t made =
+            is_quick && range.end - range.first >= MANY_WRITES
+                ? write_together(job, (struct write_range){next, range.end})
+                : 0;
+
+        if (made == 0) {
+            status = write_at(job, next, errors);
+            made = 1;
+        }
+        const uint64_t millis = lq_now_millis() - began;
+
+        is_quick = millis < QUICK_MILLIS;
+        next += made;
+        if (status == LQ_OK && next == phase.end) {
+            status = delete_handovers(job, phase);
+        }
+        if (status == LQ_OK) {
+            show_progress(job, range, next - range.first, millis / made, &wait);
+            status = await_queues(job, next - 1);
+        }
+    }
+    return status;
+}
+
 /* The copies of replaced policies stay until all writes of `phase` are made. */
 static enum lq_status write_policies(struct lq_policy_job *job,
                                      struct write_range range,
@@ -331,12 +473,8 @@ static enum lq_status write_policies(struct lq_policy_job *job,
          ++i) {
         status = await_queues(job, i);
     }
-    for (size_t i = range.first; i < range.end && status == LQ_OK; ++i) {
-        status = write_at(job, i, &errors);
-        if (status == LQ_OK && i + 1 == phase.end) {
-            status = delete_handovers(job, phase);
-        }
-        status = status == LQ_OK ? await_queues(job, i) : status;
+    if (status == LQ_OK) {
+        status = write_in_order(job, range, phase, &errors);
     }
     lq_management_tell(management, job->diags);
     return status;
@@ -344,15 +482,23 @@ static enum lq_status write_policies(struct lq_policy_job *job,
 
 enum lq_status lq_policy_job_set(struct lq_policy_job *job)
 {
-    const size_t count =
-        job->order.writes ? job->order.count : count_writes(job);
-    const struct write_range early = {
-        0, job->order.writes ? job->order.early_count : count};
-
-    if (job->conflict || count == 0) {
-        return job->conflict ? LQ_REFUSED : LQ_OK;
+    if (job->conflict) {
+        return LQ_REFUSED;
     }
-    return write_policies(job, early, early, true);
+    /* on a copy, since the job may be compared again */
+    struct lq_policy_job ordered = *job;
+
+    if (!job->order.writes) {
+        ordered.order = order_as_listed(job);
+    }
+    const struct write_range early = {0, ordered.order.early_count};
+    enum lq_status status = lq_arena_status(job->diags->arena, LQ_OK);
+
+    if (status == LQ_OK && ordered.order.count > 0) {
+        status = write_policies(&ordered, early, early, true);
+    }
+    job->conflict = ordered.conflict;
+    return status;
 }
 
 enum lq_status lq_policy_job_set_late(struct lq_policy_job *job, size_t count)

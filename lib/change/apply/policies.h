@@ -69,8 +69,9 @@ enum lq_status lq_policy_job_plan(struct lq_policy_job *job,
                                   const struct lq_live *live) LQ_CHECK;
 
 /*
- * Creates and updates policies one by one, up to the first failure; with a
- * conflict it does nothing. It leaves out those that wait for their routes.
+ * Creates and updates policies in order, up to the first failure; with a
+ * conflict it does nothing. It leaves out those that wait for their routes. Of
+ * many entry policies, those that match nothing yet are sent a few at a time.
  * LQ_OK, LQ_REFUSED (a conflict, a failure or a stop), LQ_LOST, LQ_INVALID or
  * LQ_NOMEM.
  */
