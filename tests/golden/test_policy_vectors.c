@@ -1,7 +1,7 @@
 /*
  * The patterns of policies, matched by PCRE2 as a broker does: each queue of
  * every vector that can be planned is matched by one policy of its kind, and
- * what is called nearly so by none.
+ * what is called nearly so by none, unless it is a bucket of another delay.
  */
 #include "core/base/map.h"
 #include "core/policy/own_policies.h"
@@ -110,10 +110,29 @@ static void note_queues(struct scene *scene)
     }
 }
 
+/* The kind of policy for a name, which may be that of an unplanned bucket. */
+static const enum lq_policy_kind *kind_of_name(struct scene *scene,
+                                               const char *name)
+{
+    for (size_t i = 0; i < scene->plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &scene->plan->queues[i];
+        const size_t length = strlen(queue->name);
+        int end = 0;
+
+        if (queue->role == LQ_ROLE_MAIN &&
+            strncmp(name, queue->name, length) == 0 &&
+            sscanf(name + length, ".retry.v2.%*[0-9]ms%n", &end) == 0 &&
+            end > 0 && !name[length + (size_t)end]) {
+            return kind_of(queue);
+        }
+    }
+    return lq_map_get(&scene->kinds, name);
+}
+
 /* Fails unless the name is matched once if it is a queue's, else never. */
 static void check_name(struct scene *scene, const char *name)
 {
-    const enum lq_policy_kind *const kind = lq_map_get(&scene->kinds, name);
+    const enum lq_policy_kind *const kind = kind_of_name(scene, name);
     size_t count = 0;
 
     for (size_t i = 0; i < scene->policies.count; ++i) {

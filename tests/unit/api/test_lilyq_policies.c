@@ -31,7 +31,7 @@ static void renders_the_defaults(void **state)
     assert_int_equal(render(run, NULL, NULL, &page), LILYQ_OK);
     assert_non_null(strstr(page.text, "set_policy -p / --apply-to queues "
                                       "--priority 0 \\\n    "
-                                      "lilyq-at-least-once "));
+                                      "lilyq-at-least-once:orders.created "));
     assert_non_null(strstr(page.text, "{\"delivery-limit\": 65535}"));
     lilyq_free(run);
 }
@@ -50,8 +50,9 @@ static void renders_what_it_is_told(void **state)
 
     (void)state;
     assert_int_equal(render(run, "v", &options, &page), LILYQ_OK);
-    assert_non_null(strstr(page.text, "set_policy -p v --apply-to queues "
-                                      "--priority 9 \\\n    lilyq-shop-dlq "));
+    assert_non_null(strstr(page.text, "set_policy -p v --apply-to "
+                                      "quorum_queues --priority 9 \\\n    "
+                                      "lilyq-dlq:orders.created "));
     assert_non_null(strstr(page.text, "'{\"delivery-limit\": 100, "
                                       "\"message-ttl\": 3600000}'"));
     lilyq_free(run);
@@ -65,7 +66,7 @@ static void renders_each_form(void **state)
     } cases[] = {
         {LILYQ_POLICIES_JSON, "{\n  \"format\": \"lilyq-policies\","},
         {LILYQ_POLICIES_RABBITMQCTL, "# keeps a message"},
-        {LILYQ_POLICIES_TEXT, "lilyq-at-least-once (priority 0): "},
+        {LILYQ_POLICIES_TEXT, "lilyq-at-least-once:orders.created (priority"},
     };
     static struct page page;
     struct lilyq *const run = plan_quorum();
@@ -91,7 +92,7 @@ static void rejects_what_makes_no_policy(void **state)
     } cases[] = {
         {"\xff", {0}, "vhost must be at most 255 bytes of UTF-8, not '\\xff'"},
         {NULL,
-         {.name = "a b"},
+         {.name = "a b", .native_retry = true},
          "the name of policies must be 1 to 100 letters, digits, '.', '_' and "
          "'-', not 'a b'"},
         {NULL,
@@ -172,7 +173,7 @@ static void puts_policies_before_the_queues_of_definitions(void **state)
     assert_int_equal(render_definitions(run, "v", NULL, &sink), LILYQ_OK);
     assert_ptr_equal(strstr(page.text, "{\n  \"policies\": [\n"
                                        "    {\"vhost\": \"v\", \"name\": "
-                                       "\"lilyq-at-least-once\", "),
+                                       "\"lilyq-at-least-once:"),
                      page.text);
     sink = sink_of(&plain);
     assert_int_equal(lilyq_render(run, LILYQ_FORMAT_DEFINITIONS, &in_v, &sink),

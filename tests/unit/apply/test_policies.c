@@ -60,9 +60,10 @@ static enum lq_status add_policy(struct lq_live *live,
 static enum lq_status add_policies(struct lq_live *live)
 {
     const struct lq_live_policy rival = {
-        .name = "theirs", .pattern = "retry", .priority = 9};
+        .name = "theirs", .pattern = "1000ms", .priority = 9};
     const struct lq_live_policy second = {
-        .name = "lilyq-dlq", .pattern = "^(orders\\.created\\.dlq\\.v2)\\z"};
+        .name = "lilyq-dlq:orders.created",
+        .pattern = "^orders\\.created\\.dlq\\.v2(\\.lilyq-migrate)?\\z"};
 
     if (script.rival && add_policy(live, rival, "max-length", 9) != LQ_OK) {
         return LQ_NOMEM;
@@ -254,8 +255,11 @@ static void sets_policies_before_anything_is_declared(void **state)
     assert_int_equal(report.queues.created, 5);
     assert_string_equal(report.version, "4.0.5");
     assert_int_equal(script.puts_before, 2);
-    assert_string_equal(script.paths[0], "policies/a%2Fb/lilyq-at-least-once");
-    assert_string_equal(script.paths[1], "policies/a%2Fb/lilyq-dlq");
+    assert_string_equal(script.paths[0],
+                        "policies/a%2Fb/"
+                        "lilyq-at-least-once%3Aorders%2Ecreated");
+    assert_string_equal(script.paths[1],
+                        "policies/a%2Fb/lilyq-dlq%3Aorders%2Ecreated");
     assert_int_equal(script.closed, 1);
     assert_int_equal(lilyq_problem_count(run), 0);
     lilyq_free(run);
@@ -347,7 +351,9 @@ static void leaves_a_policy_alone_that_is_as_wanted(void **state)
     assert_int_equal(report.policies.created, 1);
     assert_int_equal(report.policies.existing, 1);
     assert_int_equal(script.puts, 1);
-    assert_string_equal(script.paths[0], "policies/a%2Fb/lilyq-at-least-once");
+    assert_string_equal(script.paths[0],
+                        "policies/a%2Fb/"
+                        "lilyq-at-least-once%3Aorders%2Ecreated");
     lilyq_free(run);
 }
 
@@ -383,7 +389,8 @@ static void fail_second(enum lq_status put, int status,
     assert_int_equal(report->queues.not_done, 5);
     assert_int_equal(script.declares, 0);
     assert_int_equal(script.closed, 1);
-    assert_non_null(strstr(message_at(run, 0), "policy 'lilyq-dlq': "));
+    assert_non_null(
+        strstr(message_at(run, 0), "policy 'lilyq-dlq:orders.created': "));
     lilyq_free(run);
 }
 
@@ -419,8 +426,8 @@ static void nothing_is_written_when_the_first_is_refused(void **state)
                      LILYQ_REFUSED);
     assert_int_equal(report.ending, LILYQ_ENDED_UNTOUCHED);
     assert_string_equal(message_at(run, 0),
-                        "policy 'lilyq-at-least-once': refused (401); the "
-                        "user needs the tag policymaker");
+                        "policy 'lilyq-at-least-once:orders.created': refused "
+                        "(401); the user needs the tag policymaker");
     lilyq_free(run);
 }
 
@@ -479,7 +486,8 @@ static void rejects_what_policies_do_not_go_with(void **state)
 {
     static const struct lilyq_connection unmanaged = {.url = "amqp://nowhere"};
     static const struct lilyq_policy_options native = {.native_retry = true};
-    static const struct lilyq_policy_options odd = {.name = "a b"};
+    static const struct lilyq_policy_options odd = {.dlq_retention_seconds =
+                                                        4294968};
     static const struct {
         const struct lilyq_connection *connection;
         struct lilyq_apply_options options;
@@ -500,8 +508,7 @@ static void rejects_what_policies_do_not_go_with(void **state)
          "native retry cannot be combined with v2"},
         {&managed,
          {.policies = &odd},
-         "the name of policies must be 1 to 100 letters, digits, '.', '_' and "
-         "'-', not 'a b'"},
+         "DLQs cannot keep messages for 4294968 s: 4294967 s are the most"},
     };
 
     (void)state;

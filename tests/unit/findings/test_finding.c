@@ -75,7 +75,6 @@ static const char *const code_names[CODE_COUNT] = {
     "policy-key-unverified",
     "own-policy-missing",
     "own-policy-different",
-    "own-policy-shared",
     "own-policy-orphaned",
     "own-policy-shadowed",
     "policy-not-in-force",

@@ -15,6 +15,7 @@
  */
 struct scene {
     struct fixture *fixture;
+    struct lq_entry *entries; /* the plan points to them */
     const struct lq_topology *plan;
     struct lq_live live;
     struct lq_diff diff;
@@ -25,7 +26,7 @@ static void open_scene(struct scene *scene, struct fixture *fixture)
     struct lq_entry *const entries =
         lq_alloc_array(&fixture->arena, 3, sizeof(*entries));
 
-    *scene = (struct scene){.fixture = fixture};
+    *scene = (struct scene){.fixture = fixture, .entries = entries};
     entries[0] = entry_at(1, "c");
     entries[0].retry_attempts = 2;
     entries[1] = entry_at(9, "k");
@@ -295,6 +296,32 @@ static void knows_its_own_policies_of_dead_letters(void **state)
     add_operator_policy(&scene.live, "lilyq-week ^k.dlq", 0,
                         "message-ttl=900000");
     assert_findings(&scene, lines, COUNT(lines));
+}
+
+static void blames_a_repeated_key_on_the_repeated_policy(void **state)
+{
+    static const struct {
+        const char *theirs;
+        const char *ours;
+        uint64_t retention; /* of the files */
+        const char *finding;
+    } rows[] = {
+        {"message-ttl=9", "message-ttl=9", 0,
+         "queue-shadowed k.dlq.v2 message-ttl - 9 theirs"},
+        {"max-length=9", "max-length=9 message-ttl=9", 9,
+         "queue-shadowed k.dlq.v2 max-length 5000 9 theirs"},
+        {"message-ttl=9", "message-ttl=9", 9, NULL},
+        {"message-ttl=8", "message-ttl=9", 9, NULL},
+    };
+    struct scene scene;
+
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        open_scene(&scene, *state);
+        scene.entries[1].deployment.dlq_retention_millis = rows[i].retention;
+        add_policy(&scene.live, "theirs ^k.dlq", 0, rows[i].theirs);
+        add_policy(&scene.live, "lilyq-dlq:k ^k.dlq", 1, rows[i].ours);
+        assert_findings(&scene, &rows[i].finding, rows[i].finding ? 1 : 0);
+    }
 }
 
 static void finds_a_consumer_timeout_shorter_than_the_work(void **state)
@@ -775,6 +802,7 @@ int main(void)
         TEST(accepts_keys_that_only_harden),
         TEST(finds_a_delivery_limit_below_the_brokers_own),
         TEST(knows_its_own_policies_of_dead_letters),
+        TEST(blames_a_repeated_key_on_the_repeated_policy),
         TEST(finds_a_consumer_timeout_shorter_than_the_work),
         TEST(finds_an_alternate_exchange),
         TEST(says_nothing_about_external_resources),

@@ -314,7 +314,7 @@ static void the_document_names_every_ending(void **state)
 
 static const struct lq_policy policy_list[] = {
     {.name = "lilyq-a"}, {.name = "lilyq-b"}, {.name = "lilyq-c"}};
-static const struct lq_own_policies policies = {NULL, policy_list, 3};
+static const struct lq_own_policies policies = {policy_list, .count = 3};
 
 static void policies_come_first_in_the_table(void **state)
 {

@@ -1,338 +1,535 @@
-#include "core/policy/own_policies.h"
+/* Which policies entries need on a broker, and what a run says about them. */
+#include "entry_scene.h"
 
-#include "../limit.h"
-#include "../v2/plan_fixture.h"
-#include "core/base/pattern.h"
+#define K_ONCE "lilyq-at-least-once:k"
+#define K_DLQ "lilyq-dlq:k"
+#define K_MAIN "lilyq-main:k"
+#define C_DLQ "lilyq-dlq-classic:c"
 
-/* Longer than the name of policies may be. */
-static const char long_name[] = BYTES_200;
+#define NEW_ONCE "+" K_ONCE ",0," ONCE ";"
+#define NEW_DLQ "+" K_DLQ ",0," NO_LIMIT ";"
+#define TIMEOUT "consumer-timeout=9"
 
-#define V4                                                                     \
-    {                                                                          \
-        .known = true, .major = 4                                              \
+#define REPEATS(policy, queues)                                                \
+    "warning: lilyq's policy repeats and outranks '" policy                    \
+    "' for queue " queues "; after a change of the latter, run 'lilyq apply'"
+
+struct row {
+    const char *broker; /* its policies, as add_policies() takes them */
+    /*
+     * The entry policies in that form and in their order, each after a sign:
+     * '+' create, '~' update, '=' keep. A conflict is '!' and the name alone.
+     */
+    const char *expected;
+    const char *said;    /* the errors and warnings; NULL: not compared */
+    const char *entries; /* NULL: "k" */
+    const char *version; /* NULL: 4.3.6; "": unknown */
+    const char *defined; /* the policies of a definitions file */
+    const char *listed;  /* a policy in the list of the files' owner */
+    const char *listed_by_other;
+    const char *earlier; /* the policies of the files of '--against' */
+    const char *forgotten;
+    struct lq_policy_wants wants;
+};
+
+struct scene {
+    struct lq_topology files;
+    struct lq_topology earlier;
+    struct lq_live live;
+    struct lq_policy_wants wants;
+    struct lq_own_policies own;
+    struct lq_policy_step steps[8];
+};
+
+static void open_scene(struct scene *scene, struct fixture *fixture,
+                       const struct row *row)
+{
+    const char *const version = row->version ? row->version : "4.3.6";
+
+    restart(fixture, SIZE_MAX);
+    scene->files = plan_of(fixture, row->entries ? row->entries : "k");
+    scene->live = broker_of(&scene->files, *version ? version : NULL,
+                            row->broker, &fixture->arena);
+    scene->wants = row->wants;
+    scene->wants.broker = lq_version_of(scene->live.version);
+    scene->files.owner = "shop";
+    if (row->defined) {
+        define_policies(&scene->files, row->defined, &fixture->arena);
     }
-#define V3_10                                                                  \
-    {                                                                          \
-        .known = true, .major = 3, .minor = 10                                 \
+    if (row->earlier) {
+        scene->earlier = (struct lq_topology){0};
+        define_policies(&scene->earlier, row->earlier, &fixture->arena);
+        scene->wants.earlier = &scene->earlier;
     }
-
-static struct lq_entry quorum_at(unsigned line, const char *name)
-{
-    struct lq_entry entry = retrying_at(line, name);
-
-    entry.queue_type = LQ_QUORUM;
-    return entry;
+    list_policy(&scene->live, "shop", row->listed);
+    list_policy(&scene->live, "post", row->listed_by_other);
+    forget(&scene->files, row->forgotten, &fixture->arena);
 }
 
-static struct lq_own_policies build(struct fixture *fixture,
-                                    const struct lq_topology *topology,
-                                    const struct lq_policy_wants *wants)
+static enum lq_status decide(struct scene *scene, struct fixture *fixture)
 {
-    struct lq_own_policies policies;
+    const enum lq_status status =
+        lq_own_policies_for(&scene->files, &scene->wants, &scene->live,
+                            &fixture->arena, &scene->own);
 
-    assert_int_equal(
-        lq_own_policies_build(topology, wants, &fixture->diags, &policies),
-        LQ_OK);
-    assert_reported(fixture, NULL, 0);
-    return policies;
+    if (status != LQ_OK) {
+        return status;
+    }
+    const struct lq_live live =
+        lq_live_with_policies(&scene->live, scene->files.policies,
+                              scene->files.policy_count, &fixture->arena);
+
+    assert_true(scene->own.count <= COUNT(scene->steps));
+    return lq_own_policies_judge(&scene->own, &live, &fixture->diags,
+                                 scene->steps);
 }
 
-static void assert_text_key(const struct lq_policy *policy, size_t index,
-                            const char *key, const char *text)
+static const char *text_of(const struct lq_policy *policy,
+                           const struct lq_policy_step *step,
+                           struct lq_arena *arena)
 {
-    assert_true(index < policy->key_count);
-    assert_string_equal(policy->keys[index].key, key);
-    assert_int_equal(policy->keys[index].type, LQ_LONGSTR);
-    assert_string_equal(policy->keys[index].text, text);
+    const struct lq_live_arguments keys =
+        lq_live_table_of(policy->keys, policy->key_count, arena);
+    const char *text = "";
+
+    if (step->conflict) {
+        return lq_format(arena, "!%s;", policy->name);
+    }
+    for (size_t i = 0; i < keys.count; ++i) {
+        text = lq_joined(
+            arena, text, " ",
+            lq_format(arena, "%s=%s", keys.items[i].key, keys.items[i].text));
+    }
+    return lq_format(arena, "%c%s,%d,%s;", "=+~"[step->need], policy -> name,
+                     (int)policy -> priority, text);
 }
 
-static void assert_number_key(const struct lq_policy *policy, size_t index,
-                              const char *key, int64_t number)
+static void check(struct fixture *fixture, const struct row *rows, size_t count)
 {
-    assert_true(index < policy->key_count);
-    assert_string_equal(policy->keys[index].key, key);
-    assert_int_equal(policy->keys[index].type, LQ_INT64);
-    assert_true(policy->keys[index].number == number);
+    struct lq_arena *const arena = &fixture->arena;
+
+    for (size_t i = 0; i < count; ++i) {
+        const char *found = "";
+        const char *said = "";
+        struct scene scene;
+
+        open_scene(&scene, fixture, &rows[i]);
+        assert_int_equal(decide(&scene, fixture), LQ_OK);
+        for (size_t k = 0; k < scene.own.count; ++k) {
+            found =
+                lq_joined(arena, found, "",
+                          text_of(&scene.own.list[k], &scene.steps[k], arena));
+        }
+        for (size_t k = 0; k < fixture->diags.items.count; ++k) {
+            said =
+                lq_joined(arena, said, "\n",
+                          lq_diag_line(arena, lq_diags_at(&fixture->diags, k)));
+        }
+        expect_row(i, found, rows[i].expected);
+        assert_int_equal(fixture->diags.error_count > 0,
+                         strchr(found, '!') != NULL);
+        if (rows[i].said) {
+            expect_row(i, said, rows[i].said);
+        }
+    }
 }
 
-static void hardens_quorum_main_queues_and_buckets(void **state)
+static void gives_each_entry_the_keys_that_its_broker_needs(void **state)
 {
-    struct fixture *const fixture = *state;
-    const struct lq_entry entry = quorum_at(1, "a.b");
-    const struct lq_policy_wants wants = {.priority = 7};
-    const struct lq_own_policies policies =
-        build(fixture, plan(fixture, &entry, 1), &wants);
+    static const struct row rows[] = {
+        {"", NEW_ONCE NEW_DLQ, .said = ""},
+        {"", "", .entries = "c"},
+        {"",
+         NEW_ONCE NEW_DLQ "+lilyq-at-least-once:q,0," ONCE
+                          ";+lilyq-dlq:q,0," NO_LIMIT ";",
+         .entries = "k c q"},
+        {"",
+         "+" C_DLQ ",0,message-ttl=5;" NEW_ONCE "+" K_DLQ ",0," NO_LIMIT
+         " message-ttl=5;",
+         .entries = "c k", .wants.dlq_retention_millis = 5},
+        {"", "+" K_ONCE ",7," ONCE ";+" K_DLQ ",7,delivery-limit=500;",
+         .wants = {.priority = 7, .dlq_delivery_limit = 500}},
+        {"", NEW_ONCE NEW_DLQ, .wants.name = "shop"},
+        {"", NEW_ONCE, .version = "3.13.7", .wants.dlq_delivery_limit = 500},
+        {"", NEW_ONCE "+" K_DLQ ",0,message-ttl=5;", .version = "3.10.8",
+         .wants.dlq_retention_millis = 5},
+        {"", NEW_ONCE "+" K_DLQ ",0,delivery-limit=65535;", .version = ""},
+        /* what is printed for an unknown version serves on each */
+        {K_ONCE ",0," ONCE ";" K_DLQ ",0,delivery-limit=65535",
+         "=" K_ONCE ",0," ONCE ";=" K_DLQ ",0,delivery-limit=65535;",
+         .said = ""},
+        {K_DLQ ",0,delivery-limit=7", NEW_ONCE "~" K_DLQ ",0," NO_LIMIT ";",
+         .said = ""},
+        {K_DLQ ",0," NO_LIMIT " message-ttl=5",
+         NEW_ONCE "~" K_DLQ ",0," NO_LIMIT ";", .said = ""},
+    };
 
-    assert_int_equal(policies.count, 2);
-    assert_int_equal(policies.list[0].kind, LQ_POLICY_AT_LEAST_ONCE);
-    assert_string_equal(policies.list[0].name, "lilyq-at-least-once");
-    assert_string_equal(policies.list[0].pattern,
-                        "^(a\\.b(\\.retry\\.v2\\.(1000|2000)ms)?)\\z");
-    assert_int_equal(policies.list[0].priority, 7);
-    assert_int_equal(policies.list[0].key_count, 1);
-    assert_text_key(&policies.list[0], 0, "dead-letter-strategy",
-                    "at-least-once");
-    assert_int_equal(policies.list[0].queue_count, 3);
-    assert_string_equal(policies.list[0].queues[0]->name, "a.b");
-    assert_string_equal(policies.list[0].queues[2]->name,
-                        "a.b.retry.v2.2000ms");
+    check(*state, rows, COUNT(rows));
 }
 
-static void leaves_classic_and_external_queues_alone(void **state)
+static void repeats_the_policy_that_would_be_in_force(void **state)
 {
-    struct fixture *const fixture = *state;
-    struct lq_entry entries[] = {retrying_at(1, "c"), external_at(2, "x"),
-                                 quorum_at(3, "q")};
-    const struct lq_policy_wants wants = {.broker = V4,
-                                          .dlq_retention_millis = 5000};
-    struct lq_own_policies policies;
+    static const struct row rows[] = {
+        {"all .,0," TIMEOUT,
+         "+" K_ONCE ",1," TIMEOUT " " ONCE ";+" K_DLQ ",1," TIMEOUT " " NO_LIMIT
+         ";",
+         .said = REPEATS("all", "'k' and 3 others")},
+        {"low dlq,5,expires=1;high dlq,8," TIMEOUT,
+         NEW_ONCE "+" K_DLQ ",9," TIMEOUT " " NO_LIMIT ";",
+         .said = REPEATS("high", "'k.dlq.v2'")},
+        {"p dlq,2,delivery-limit=3 message-ttl=4",
+         NEW_ONCE "+" K_DLQ ",3," NO_LIMIT " message-ttl=4;", .said = NULL},
+        {"p dlq,2,message-ttl=4", "+" C_DLQ ",3,message-ttl=5;", .entries = "c",
+         .wants.dlq_retention_millis = 5},
+        {"", NEW_ONCE "+" K_DLQ ",3," TIMEOUT " " NO_LIMIT ";",
+         .defined = "p dlq,2," TIMEOUT},
+        {"p dlq,9,expires=1", NEW_ONCE "+" K_DLQ ",3," TIMEOUT " " NO_LIMIT ";",
+         .defined = "p dlq,2," TIMEOUT},
+        /* it is repeated already, has changed since, or has gone */
+        {"p dlq,2," TIMEOUT ";" K_DLQ ",3," TIMEOUT " " NO_LIMIT,
+         NEW_ONCE "=" K_DLQ ",3," TIMEOUT " " NO_LIMIT ";", .said = ""},
+        {"p dlq,2,expires=1;" K_DLQ ",3," TIMEOUT " " NO_LIMIT,
+         NEW_ONCE "~" K_DLQ ",3," NO_LIMIT " expires=1;",
+         .said = REPEATS("p", "'k.dlq.v2'")},
+        {K_DLQ ",3," TIMEOUT " " NO_LIMIT,
+         NEW_ONCE "~" K_DLQ ",3," NO_LIMIT ";", .said = ""},
+        /* these are for other queues, or do not last */
+        {"p ^x,9," TIMEOUT, NEW_ONCE NEW_DLQ, .said = ""},
+        {"p .,9,ha-mode=all", NEW_ONCE, .said = "", .version = "3.13.7"},
+        {"lilyq.migrate.0123456789abcdef .,9," TIMEOUT, NEW_ONCE NEW_DLQ,
+         .said = ""},
+    };
 
-    entries[1].queue_type = LQ_QUORUM;
-    policies = build(fixture, plan(fixture, entries, 3), &wants);
-    assert_int_equal(policies.count, 3);
-    assert_string_equal(policies.list[0].pattern,
-                        "^(q(\\.retry\\.v2\\.(1000|2000)ms)?)\\z");
-    assert_string_equal(policies.list[1].name, "lilyq-dlq");
-    assert_string_equal(policies.list[1].pattern, "^(q\\.dlq\\.v2)\\z");
-    assert_string_equal(policies.list[2].name, "lilyq-dlq-classic");
-    assert_string_equal(policies.list[2].pattern, "^(c\\.dlq\\.v2)\\z");
-    /* a key that classic queues do not know would void all others */
-    assert_int_equal(policies.list[2].key_count, 1);
-    assert_number_key(&policies.list[2], 0, "message-ttl", 5000);
+    check(*state, rows, COUNT(rows));
 }
 
-static void limits_deliveries_only_where_the_broker_would(void **state)
+static void sets_no_policy_where_another_has_the_keys(void **state)
+{
+    static const struct row rows[] = {
+        {"p .,0," ONCE " " NO_LIMIT " " TIMEOUT, "", .said = ""},
+        {"p .,0," ONCE " " NO_LIMIT, "", .said = "", .wants.priority = 9},
+        {"p dlq,0,delivery-limit=65535", NEW_ONCE, .said = ""},
+        {"", NEW_ONCE, .defined = "p dlq,0," NO_LIMIT},
+        {"p dlq,1," NO_LIMIT ";" K_DLQ ",0,expires=1", NEW_ONCE, .said = ""},
+        {"p dlq,0,message-ttl=5", "", .entries = "c",
+         .wants.dlq_retention_millis = 5},
+        {"p dlq,0," NO_LIMIT,
+         NEW_ONCE "+" K_DLQ ",1," NO_LIMIT " message-ttl=5;",
+         .wants.dlq_retention_millis = 5},
+        {"p dlq,0," NO_LIMIT ";q dlq,1," TIMEOUT,
+         NEW_ONCE "+" K_DLQ ",2," TIMEOUT " " NO_LIMIT ";", .said = NULL},
+    };
+
+    check(*state, rows, COUNT(rows));
+}
+
+static void refuses_to_guess_the_winner_of_a_tie(void **state)
+{
+    static const struct row rows[] = {
+        {"p dlq,1," TIMEOUT ";q dlq,1,expires=1", NEW_ONCE "!" K_DLQ ";",
+         .said = NULL},
+        {"p dlq,1," NO_LIMIT ";q dlq,1,expires=1", NEW_ONCE "!" K_DLQ ";",
+         .said = NULL},
+        {"p ^k.dlq" TOO_SLOW ",1," TIMEOUT, NEW_ONCE "!" K_DLQ ";",
+         .said = NULL},
+        /* the winner does not matter, or was chosen before */
+        {"p dlq,1," TIMEOUT ";q dlq,1," TIMEOUT,
+         NEW_ONCE "+" K_DLQ ",2," TIMEOUT " " NO_LIMIT ";", .said = NULL},
+        {"p dlq,1," NO_LIMIT ";q dlq,1,expires=1 " NO_LIMIT, NEW_ONCE,
+         .said = ""},
+        {"p dlq,1," TIMEOUT ";q dlq,1,expires=1",
+         "+" K_ONCE ",2," ONCE ";+" K_DLQ ",2," NO_LIMIT ";",
+         .wants.priority = 2},
+        {"p dlq,1," TIMEOUT ";q dlq,1,expires=1;" K_DLQ
+         ",2,expires=1 " NO_LIMIT,
+         NEW_ONCE "=" K_DLQ ",2," NO_LIMIT " expires=1;", .said = ""},
+        /* a tie with lilyq's policy ends */
+        {"p dlq,0," TIMEOUT ";" K_DLQ ",0," NO_LIMIT,
+         NEW_ONCE "~" K_DLQ ",1," TIMEOUT " " NO_LIMIT ";", .said = NULL},
+    };
+
+    check(*state, rows, COUNT(rows));
+}
+
+static void repeats_the_winner_that_a_queue_reports(void **state)
+{
+    static const struct row row = {.broker =
+                                       "p dlq,1," TIMEOUT ";q dlq,1,expires=1"};
+    static const char *const winners[] = {"p", "q"};
+
+    for (size_t i = 0; i < COUNT(winners); ++i) {
+        struct scene scene;
+
+        open_scene(&scene, *state, &row);
+        lq_live_queue(&scene.live, "k.dlq.v2")->policy = winners[i];
+        assert_int_equal(decide(&scene, *state), LQ_OK);
+        assert_null(scene.steps[1].conflict);
+        assert_string_equal(scene.own.bases[1].repeated->name, winners[i]);
+    }
+}
+
+static void sets_a_third_policy_first_for_a_main_queue_apart(void **state)
+{
+    static const struct row rows[] = {
+        {"p ^k$,4," TIMEOUT,
+         "+" K_MAIN ",5," TIMEOUT " " ONCE ";" NEW_ONCE NEW_DLQ,
+         .said = REPEATS("p", "'k'")},
+        {"p retry,4," TIMEOUT,
+         "+" K_MAIN ",6," ONCE ";+" K_ONCE ",5," TIMEOUT " " ONCE ";" NEW_DLQ,
+         .said = REPEATS("p", "'k.retry.v2.1000ms' and 1 other")},
+        {"p ^k$,4," TIMEOUT ";" K_MAIN ",5," TIMEOUT " " ONCE ";" K_ONCE
+         ",0," ONCE,
+         "=" K_MAIN ",5," TIMEOUT " " ONCE ";=" K_ONCE ",0," ONCE ";" NEW_DLQ,
+         .said = ""},
+        /* the other policy has gone, so its key goes */
+        {K_MAIN ",5," TIMEOUT " " ONCE,
+         "~" K_MAIN ",5," ONCE ";" NEW_ONCE NEW_DLQ, .said = ""},
+        /* others serve one side */
+        {"p ^k$,4," TIMEOUT " " ONCE, NEW_ONCE NEW_DLQ, .said = ""},
+        {"p ^k$,0," TIMEOUT " " ONCE,
+         "+" K_MAIN ",1," TIMEOUT " " ONCE ";" NEW_ONCE NEW_DLQ, .said = NULL},
+        {"p retry,4," TIMEOUT " " ONCE, "+" K_MAIN ",0," ONCE ";" NEW_DLQ,
+         .said = ""},
+        /* buckets cannot differ, unless others serve them */
+        {"p 1000ms,4," TIMEOUT, "!" K_ONCE ";" NEW_DLQ, .said = NULL},
+        {"p 1000ms,4," TIMEOUT " " ONCE, NEW_ONCE NEW_DLQ, .said = ""},
+        {"p 2000ms,4," TIMEOUT " " ONCE, NEW_ONCE NEW_DLQ, .said = ""},
+        {"p 2000ms,0," TIMEOUT " " ONCE, "!" K_ONCE ";" NEW_DLQ, .said = NULL},
+    };
+
+    check(*state, rows, COUNT(rows));
+}
+
+static void leaves_former_policies_as_they_are(void **state)
+{
+    static const struct row rows[] = {
+        {FORMER_ONCE FORMER_DLQ, "", .said = ""},
+        {FORMER_ONCE FORMER_DLQ, "", .said = "", .wants.priority = 9},
+        {FORMER_ONCE "lilyq-shop-dlq-2 dlq,3," NO_LIMIT, "", .said = ""},
+        {FORMER_ONCE FORMER_DLQ, "+" K_DLQ ",1," NO_LIMIT " message-ttl=5;",
+         .said = "", .wants.dlq_retention_millis = 5},
+        {FORMER_ONCE "lilyq-dlq dlq,3,message-ttl=5 " NO_LIMIT,
+         "+" K_DLQ ",4," NO_LIMIT ";", .said = ""},
+        {"lilyq-at-least-once ^k(.retry.v2.1000ms)?$,0," ONCE ";" FORMER_DLQ,
+         NEW_ONCE, .said = ""},
+        {FORMER_ONCE FORMER_DLQ "p dlq,1," TIMEOUT,
+         "+" K_DLQ ",2," TIMEOUT " " NO_LIMIT ";", .said = NULL},
+        /* 2.0.0 was told to displace this policy */
+        {FORMER_ONCE "lilyq-dlq dlq,3," NO_LIMIT ";p dlq,1," TIMEOUT, "",
+         .said = "", .wants.priority = 3},
+    };
+
+    check(*state, rows, COUNT(rows));
+}
+
+static void raises_a_priority_and_never_lowers_it(void **state)
+{
+    static const struct row rows[] = {
+        {K_ONCE ",7," ONCE ";" K_DLQ ",7,delivery-limit=1",
+         "=" K_ONCE ",7," ONCE ";~" K_DLQ ",7," NO_LIMIT ";", .said = ""},
+        {K_ONCE ",1," ONCE ";" K_DLQ ",7," NO_LIMIT,
+         "~" K_ONCE ",3," ONCE ";=" K_DLQ ",7," NO_LIMIT ";",
+         .wants.priority = 3},
+        {"p dlq,4.5," TIMEOUT,
+         NEW_ONCE "+" K_DLQ ",5," TIMEOUT " " NO_LIMIT ";", .said = NULL},
+        {"p dlq,3," TIMEOUT,
+         "+" K_ONCE ",3," ONCE ";+" K_DLQ ",4," TIMEOUT " " NO_LIMIT ";",
+         .wants.priority = 3},
+    };
+
+    check(*state, rows, COUNT(rows));
+}
+
+#define DISPLACES(keys)                                                        \
+    "warning: lilyq's policy replaces 'p' for queue 'k.dlq.v2', where these "  \
+    "keys of the latter are no longer in force: " keys
+#define ROUTE ONCE " dead-letter-exchange=x"
+
+static void displaces_a_lower_policy_and_names_the_keys_that_go(void **state)
+{
+    static const struct row rows[] = {
+        {"p dlq,-1,expires=5 message-ttl=4", NEW_ONCE NEW_DLQ,
+         .said = DISPLACES("expires, message-ttl")},
+        {"p dlq,-1,delivery-limit=3", NEW_ONCE NEW_DLQ,
+         .said = DISPLACES("delivery-limit")},
+        {"p dlq,-1,max-length=9", NEW_ONCE NEW_DLQ,
+         .said = DISPLACES("max-length")},
+        /* lilyq's policy, or an argument, has the same effect */
+        {"p dlq,-1,expires=5 message-ttl=4",
+         NEW_ONCE "+" K_DLQ ",0," NO_LIMIT " message-ttl=4;",
+         .said = DISPLACES("expires"), .wants.dlq_retention_millis = 4},
+        {"p dlq,-1,max-length=9999 overflow=reject-publish", NEW_ONCE NEW_DLQ,
+         .said = ""},
+        {"p dlq,-1,expires=5;" K_DLQ ",0,delivery-limit=3",
+         NEW_ONCE "~" K_DLQ ",0," NO_LIMIT ";", .said = ""},
+        /* the DLQ may hold dead letters of its own */
+        {"p dlq,-1," ROUTE, NEW_ONCE "!" K_DLQ ";", .said = NULL},
+        {"p dlq,0," ROUTE,
+         NEW_ONCE "+" K_DLQ ",1,dead-letter-exchange=x " ONCE " " NO_LIMIT ";",
+         .said = NULL},
+    };
+
+    check(*state, rows, COUNT(rows));
+}
+
+static void keeps_the_mirrors_that_a_provider_adds(void **state)
+{
+    static const struct row rows[] = {
+        {C_DLQ ",0,message-ttl=5 ha-mode=all",
+         "=" C_DLQ ",0,ha-mode=all message-ttl=5;", .entries = "c",
+         .version = "3.13.7", .wants.dlq_retention_millis = 5},
+        {C_DLQ ",0,message-ttl=4 ha-mode=all expires=1",
+         "~" C_DLQ ",0,ha-mode=all message-ttl=5;", .entries = "c",
+         .version = "3.13.7", .wants.dlq_retention_millis = 5},
+        {"p .,0,ha-mode=all", "+" C_DLQ ",1,ha-mode=all message-ttl=5;",
+         .entries = "c", .version = "3.13.7", .wants.dlq_retention_millis = 5},
+        /* 4.0 refuses these keys in a new policy */
+        {C_DLQ ",0,message-ttl=4 ha-mode=all", "~" C_DLQ ",0,message-ttl=5;",
+         .entries = "c", .wants.dlq_retention_millis = 5},
+    };
+
+    check(*state, rows, COUNT(rows));
+}
+
+static void neither_repeats_nor_trusts_a_policy_that_leaves(void **state)
+{
+    static const char outranking[] = NEW_ONCE "+" K_DLQ ",3," NO_LIMIT ";";
+    static const char policy[] = "p dlq,2," TIMEOUT " " NO_LIMIT;
+    static const struct row rows[] = {
+        {policy, outranking, .listed = "p"},
+        {policy, outranking, .defined = "", .wants.deletes_unplanned = true},
+        {policy, outranking, .earlier = policy},
+        {policy, NEW_ONCE, .earlier = policy, .defined = policy},
+        {policy, NEW_ONCE, .wants.deletes_unplanned = true},
+        {policy, NEW_ONCE, .listed = "p", .defined = policy},
+        {policy, NEW_ONCE, .listed = "p", .listed_by_other = "p"},
+        {policy, NEW_ONCE, .listed = "p", .forgotten = "p"},
+    };
+
+    check(*state, rows, COUNT(rows));
+}
+
+static void applies_to_one_type_where_the_broker_can(void **state)
 {
     static const struct {
-        struct lq_policy_wants wants;
-        size_t policies;
-        int64_t limit;
-    } cases[] = {
-        {{.broker = V4}, 2, -1},
-        {{.broker = V4, .dlq_delivery_limit = 500}, 2, 500},
-        {{.broker = V3_10}, 1, 0},
-        {{.broker = V3_10, .dlq_delivery_limit = 500}, 1, 0},
-        {{.dlq_delivery_limit = 500}, 2, 500},
-        {{0}, 2, 65535},
+        const char *version;
+        const char *broker;
+        const char *apply_to[2]; /* of the policies of "c" and of "k" */
+    } rows[] = {
+        {"3.11.28", "", {"queues", "queues"}},
+        {"", "", {"queues", "queues"}},
+        {"3.12.0", "", {"classic_queues", "quorum_queues"}},
+        /* "queues" stays until the policy is written anyway */
+        {"4.3.6",
+         C_DLQ ",0,message-ttl=5;" K_ONCE ",0," ONCE,
+         {"queues", "queues"}},
+        {"4.3.6",
+         C_DLQ ",0,message-ttl=4",
+         {"classic_queues", "quorum_queues"}},
+        /* mirrors make a quorum queue ignore the policy */
+        {"3.13.7",
+         K_ONCE ",0,ha-mode=all " ONCE,
+         {"classic_queues", "quorum_queues"}},
     };
-    struct fixture *const fixture = *state;
-    const struct lq_entry entry = quorum_at(1, "q");
-    const struct lq_topology *const topology = plan(fixture, &entry, 1);
 
-    for (size_t i = 0; i < COUNT(cases); ++i) {
-        const struct lq_own_policies policies =
-            build(fixture, topology, &cases[i].wants);
+    for (size_t i = 0; i < COUNT(rows); ++i) {
+        struct scene scene;
 
-        assert_int_equal(policies.count, cases[i].policies);
-        if (policies.count == 2) {
-            assert_int_equal(policies.list[1].key_count, 1);
-            assert_number_key(&policies.list[1], 0, "delivery-limit",
-                              cases[i].limit);
-        }
+        open_scene(&scene, *state,
+                   &(struct row){rows[i].broker, .entries = "c k",
+                                 .version = rows[i].version,
+                                 .wants.dlq_retention_millis = 5});
+        assert_int_equal(decide(&scene, *state), LQ_OK);
+        expect_row(i, scene.own.list[0].apply_to, rows[i].apply_to[0]);
+        expect_row(i, scene.own.list[1].apply_to, rows[i].apply_to[1]);
     }
 }
 
-static void puts_all_keys_of_a_queue_into_one_policy(void **state)
+static void says_what_an_update_changes(void **state)
 {
-    struct fixture *const fixture = *state;
-    const struct lq_entry entry = quorum_at(1, "q");
-    const struct lq_policy_wants wants = {.broker = V4,
-                                          .dlq_retention_millis = 604800000};
-    const struct lq_own_policies policies =
-        build(fixture, plan(fixture, &entry, 1), &wants);
+    struct scene scene;
 
-    assert_int_equal(policies.count, 2);
-    assert_int_equal(policies.list[1].key_count, 2);
-    assert_number_key(&policies.list[1], 0, "delivery-limit", -1);
-    assert_number_key(&policies.list[1], 1, "message-ttl", 604800000);
+    open_scene(&scene, *state, &(struct row){.wants.priority = 5});
+    add_policy(&scene.live, K_DLQ " ^x", 0, "message-ttl=1 expires=1")->scope =
+        LQ_LIVE_ALL;
+    assert_int_equal(decide(&scene, *state), LQ_OK);
+    assert_string_equal(scene.steps[1].change,
+                        "differs in pattern, apply-to, priority, definition");
 }
 
-static void has_nothing_for_a_topology_of_classic_queues(void **state)
+static void leaves_external_entries_alone(void **state)
 {
     struct fixture *const fixture = *state;
-    const struct lq_entry entry = retrying_at(1, "c");
-    const struct lq_policy_wants wants = {.broker = V4};
-    const struct lq_topology *const topology = plan(fixture, &entry, 1);
+    struct lq_entry entry = external_at(1, "x");
+    const struct lq_policy_wants wants = {.dlq_retention_millis = 5};
+    struct lq_own_policies own;
 
-    assert_int_equal(build(fixture, topology, &wants).count, 0);
-    assert_false(lq_has_quorum_dlq(topology));
+    entry.queue_type = LQ_QUORUM;
+    const struct lq_topology *const external = plan(fixture, &entry, 1);
+    const struct lq_topology classic = plan_of(fixture, "c");
+    const struct lq_topology quorum = plan_of(fixture, "c k");
+
+    assert_int_equal(
+        lq_own_policies_build(external, &wants, &fixture->diags, &own), LQ_OK);
+    assert_int_equal(own.count, 0);
+    assert_false(lq_has_quorum_dlq(external));
+    assert_false(lq_has_quorum_dlq(&classic));
+    assert_true(lq_has_quorum_dlq(&quorum));
 }
 
-static void knows_whether_there_is_a_quorum_dlq(void **state)
+static void prints_no_policy_with_a_conflict(void **state)
 {
+    static const struct row row = {.defined = "p 1000ms,0," TIMEOUT};
     struct fixture *const fixture = *state;
-    struct lq_entry entries[] = {external_at(1, "x"), quorum_at(2, "q")};
+    struct scene scene;
 
-    entries[0].queue_type = LQ_QUORUM;
-    assert_false(lq_has_quorum_dlq(plan(fixture, entries, 1)));
-    assert_true(lq_has_quorum_dlq(plan(fixture, entries, 2)));
-}
-
-static void distinguishes_topologies_by_name(void **state)
-{
-    struct fixture *const fixture = *state;
-    const struct lq_entry entry = quorum_at(1, "q");
-    const struct lq_policy_wants wants = {.name = "shop-1", .broker = V4};
-    const struct lq_own_policies policies =
-        build(fixture, plan(fixture, &entry, 1), &wants);
-
-    assert_string_equal(policies.list[0].name, "lilyq-shop-1-at-least-once");
-    assert_string_equal(policies.list[1].name, "lilyq-shop-1-dlq");
-}
-
-static void rejects_names_that_need_quotes(void **state)
-{
-    static const char *const names[] = {"",   "a b", "a/b",    "\xc3\xa4",
-                                        "a'", "a\n", long_name};
-    struct fixture *const fixture = *state;
-    const struct lq_entry entry = quorum_at(1, "q");
-    const struct lq_topology *const topology = plan(fixture, &entry, 1);
-
-    for (size_t i = 0; i < COUNT(names); ++i) {
-        const struct lq_policy_wants wants = {.name = names[i]};
-        struct lq_own_policies policies;
-
-        assert_int_equal(
-            lq_own_policies_build(topology, &wants, &fixture->diags, &policies),
-            LQ_INVALID);
-        assert_int_equal(policies.count, 0);
-        assert_int_equal(fixture->diags.error_count, i + 1);
-    }
-    assert_string_equal(lq_diags_at(&fixture->diags, 1)->text,
-                        "the name of policies must be 1 to 100 letters, "
-                        "digits, '.', '_' and '-', not 'a b'");
-}
-
-/* For a version without a policy for DLQs: all others, in order and once. */
-static void assert_covered(const struct lq_own_policies *policies,
-                           const struct lq_topology *topology)
-{
-    size_t next = 0;
-
-    for (size_t i = 0; i < policies->count; ++i) {
-        const struct lq_policy *const policy = &policies->list[i];
-
-        assert_true(strlen(policy->pattern) <= LQ_PATTERN_MAX_LENGTH);
-        assert_true(policy->queue_count > 0);
-        for (size_t at = 0; at < policy->queue_count; ++at) {
-            while (topology->queues[next].role == LQ_ROLE_DEAD_LETTER) {
-                ++next;
-            }
-            assert_ptr_equal(policy->queues[at], &topology->queues[next]);
-            ++next;
-        }
-    }
-    while (next < topology->queue_count &&
-           topology->queues[next].role == LQ_ROLE_DEAD_LETTER) {
-        ++next;
-    }
-    assert_int_equal(next, topology->queue_count);
-}
-
-static void splits_where_a_pattern_would_be_too_long(void **state)
-{
-    struct fixture *const fixture = *state;
-    const struct lq_policy_wants wants = {.broker = V3_10};
-    struct lq_entry *const entries = many(fixture, 300, 60);
-    const struct lq_topology *topology = NULL;
-    struct lq_own_policies policies;
-
-    for (size_t i = 0; i < 300; ++i) {
-        entries[i].queue_type = LQ_QUORUM;
-    }
-    topology = plan(fixture, entries, 300);
-    policies = build(fixture, topology, &wants);
-    assert_true(policies.count > 1);
-    assert_covered(&policies, topology);
-    assert_string_equal(policies.list[0].name, "lilyq-at-least-once");
-    assert_string_equal(policies.list[1].name, "lilyq-at-least-once-2");
-}
-
-static void splits_the_longest_possible_names(void **state)
-{
-    struct fixture *const fixture = *state;
-    const struct lq_policy_wants wants = {.broker = V3_10};
-    struct lq_entry entries[3];
-    const struct lq_topology *topology = NULL;
-    struct lq_own_policies policies;
-    char names[3][181];
-
-    for (size_t i = 0; i < 3; ++i) {
-        for (size_t at = 0; at < 180; at += 2) {
-            memcpy(names[i] + at, "\xc3\xa4", 2);
-        }
-        names[i][178] = (char)('a' + i);
-        names[i][179] = '!';
-        names[i][180] = '\0';
-        entries[i] = quorum_at((unsigned)i + 1, names[i]);
-        entries[i].exchange_name = "x";
-        entries[i].routing_key = "k";
-        entries[i].retry_attempts = 6;
-    }
-    topology = plan(fixture, entries, 3);
-    policies = build(fixture, topology, &wants);
-    assert_covered(&policies, topology);
-}
-
-static void keeps_what_comes_before_an_entry_that_is_added(void **state)
-{
-    struct fixture *const fixture = *state;
-    const struct lq_policy_wants wants = {.broker = V3_10};
-    struct lq_entry *const entries = many(fixture, 300, 60);
-    struct lq_own_policies before;
-    struct lq_own_policies after;
-
-    for (size_t i = 0; i < 300; ++i) {
-        entries[i].queue_type = LQ_QUORUM;
-    }
-    before = build(fixture, plan(fixture, entries, 299), &wants);
-    after = build(fixture, plan(fixture, entries, 300), &wants);
-    assert_true(before.count > 1);
-    for (size_t i = 0; i + 1 < before.count; ++i) {
-        assert_string_equal(before.list[i].name, after.list[i].name);
-        assert_string_equal(before.list[i].pattern, after.list[i].pattern);
-    }
+    open_scene(&scene, fixture, &row);
+    assert_int_equal(lq_own_policies_build(&scene.files, &scene.wants,
+                                           &fixture->diags, &scene.own),
+                     LQ_INVALID);
+    assert_non_null(strstr(lq_diags_at(&fixture->diags, 0)->text,
+                           "'p' is in force for only some buckets"));
 }
 
 static void survives_any_failed_allocation(void **state)
 {
+    static const struct row row = {
+        FORMER_ONCE "p ^k$,4," TIMEOUT ";q dlq,-1,expires=1;r ^q,1,a=b;"
+                    "s ^q,1,a=c;" C_DLQ ",0,message-ttl=5",
+        .entries = "k c q", .defined = "d ^x,0,a=b", .listed = "q"};
     struct fixture *const fixture = *state;
-    const struct lq_policy_wants wants = {
-        .name = "n", .broker = V4, .dlq_retention_millis = 1};
-    const struct lq_entry entries[] = {quorum_at(1, "q"), retrying_at(2, "c")};
-    struct lq_arena arena;
-    struct lq_diags diags;
-    struct lq_own_policies policies;
-    const struct lq_topology *const topology = plan(fixture, entries, 2);
     enum lq_status status = LQ_NOMEM;
     size_t limit = 0;
+    struct scene scene;
 
     for (; status == LQ_NOMEM; ++limit) {
-        lq_arena_init(&arena);
-        limit_memory(&arena, limit);
-        lq_diags_init(&diags, &arena);
-        status = lq_own_policies_build(topology, &wants, &diags, &policies);
-        assert_true(status == LQ_NOMEM || policies.count == 3);
-        lq_arena_free(&arena);
+        open_scene(&scene, fixture, &row);
+        limit_memory(&fixture->arena, limit);
+        status = decide(&scene, fixture);
     }
     assert_int_equal(status, LQ_OK);
-    assert_true(limit > 5);
+    assert_false(fixture->arena.failed);
+    assert_true(limit > 30);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(hardens_quorum_main_queues_and_buckets),
-        TEST(leaves_classic_and_external_queues_alone),
-        TEST(limits_deliveries_only_where_the_broker_would),
-        TEST(puts_all_keys_of_a_queue_into_one_policy),
-        TEST(has_nothing_for_a_topology_of_classic_queues),
-        TEST(knows_whether_there_is_a_quorum_dlq),
-        TEST(distinguishes_topologies_by_name),
-        TEST(rejects_names_that_need_quotes),
-        TEST(splits_where_a_pattern_would_be_too_long),
-        TEST(splits_the_longest_possible_names),
-        TEST(keeps_what_comes_before_an_entry_that_is_added),
+        TEST(gives_each_entry_the_keys_that_its_broker_needs),
+        TEST(repeats_the_policy_that_would_be_in_force),
+        TEST(sets_no_policy_where_another_has_the_keys),
+        TEST(refuses_to_guess_the_winner_of_a_tie),
+        TEST(repeats_the_winner_that_a_queue_reports),
+        TEST(sets_a_third_policy_first_for_a_main_queue_apart),
+        TEST(leaves_former_policies_as_they_are),
+        TEST(raises_a_priority_and_never_lowers_it),
+        TEST(displaces_a_lower_policy_and_names_the_keys_that_go),
+        TEST(keeps_the_mirrors_that_a_provider_adds),
+        TEST(neither_repeats_nor_trusts_a_policy_that_leaves),
+        TEST(applies_to_one_type_where_the_broker_can),
+        TEST(says_what_an_update_changes),
+        TEST(leaves_external_entries_alone),
+        TEST(prints_no_policy_with_a_conflict),
         TEST(survives_any_failed_allocation),
     };
 

@@ -19,8 +19,6 @@ struct row {
     bool hides_records;
     bool is_incomplete;
     bool has_policies; /* as --policies */
-    bool is_apply;
-    const char *pattern; /* of a policy of entries on the broker; or NULL */
     /* The results, each sorted. */
     const char *added;
     const char *dropped;
@@ -37,7 +35,7 @@ static struct row rows[] = {
      .added = ENTRY_LINES},
     {"the policies of entries are listed",
      .scene = {.files = "entry a", .broker = "entry a", .lists = ENTRY_LINES},
-     .has_policies = true, .added = "policy lilyq-dlq-classic"},
+     .has_policies = true, .added = "policy lilyq-dlq-classic:a"},
     {"an external exchange is not listed",
      .scene = {.files = "queue a, binding x queue a k", .broker = "exchange x"},
      .added = "binding x queue a k, queue a"},
@@ -74,23 +72,11 @@ static struct row rows[] = {
                .broker = "queue b",
                .lists = A_BOUND ", queue b, exchange x, policy p"},
      .dropped = "binding amq.direct queue a k, exchange x, policy p, queue a"},
-    {"apply keeps a missing queue listed while a policy of entries names it",
+    {"a missing queue that has left the files is dropped",
      .scene = {.files = "queue b",
                .broker = "queue b",
-               .lists = "queue a, queue b, queue c"},
-     .has_policies = true, .pattern = "^a$", .is_apply = true,
-     .dropped = "queue c"},
-    {"apply does not keep a retired queue that is missing",
-     .scene = {.files = "queue b",
-               .broker = "queue b",
-               .lists = "queue a, retired a, queue b"},
-     .has_policies = true, .pattern = "^a$", .is_apply = true,
-     .dropped = "queue a, retired a"},
-    {"sync drops a missing queue that a policy of entries names",
-     .scene = {.files = "queue b",
-               .broker = "queue b",
-               .lists = "queue a, queue b"},
-     .has_policies = true, .pattern = "^a$", .dropped = "queue a"},
+               .lists = "queue a, retired a, queue b, queue c"},
+     .has_policies = true, .dropped = "queue a, queue c, retired a"},
     {"a removed queue that another owner lists is released",
      .scene = {.files = "queue b",
                .broker = "queue a, queue b",
@@ -323,13 +309,7 @@ static void check(const struct row *row, struct fixture *fixture)
     struct lq_list_target target = {&job, find_vhost(&job, vhost), &seen,
                                     &emptied,
                                     .is_incomplete = row->is_incomplete};
-    struct lq_live_policy policy = {"lilyq-dlq", .pattern = row->pattern};
 
-    if (row->pattern) {
-        assert_int_equal(lq_live_add_policy(live, &live->policies, &policy),
-                         LQ_OK);
-    }
-    job.is_apply = row->is_apply;
     job.policies = row->has_policies ? &policies : NULL;
     live->parts &= ~row->hidden;
     survey.live.shown &= row->hides_records ? 1U << LQ_RECORD_VHOST : ~0U;
