@@ -156,8 +156,8 @@ queue-created billing
 queue-created billing.dlq.v2
 binding-created billing
 binding-created billing.dlq.v2
-own-policy-created lilyq-at-least-once
-own-policy-created lilyq-dlq' 'a new entry is created'
+own-policy-created lilyq-at-least-once:billing
+own-policy-created lilyq-dlq:billing' 'a new entry is created'
 is "$(jq -c '.source, .summary, .drift' <<<"$out")" \
     '{"kind":"plan","name":"old.ini","vhost":null,"broker_version":null}
 {"missing":8,"different":0,"unexpected":0,"shadowed":0,"unverified":0,"note":0}
@@ -170,8 +170,8 @@ queue-orphaned billing
 queue-orphaned billing.dlq.v2
 binding-orphaned billing
 binding-orphaned billing.dlq.v2
-own-policy-orphaned lilyq-at-least-once
-own-policy-orphaned lilyq-dlq' 'and an entry that is removed leaves its resources behind'
+own-policy-orphaned lilyq-at-least-once:billing
+own-policy-orphaned lilyq-dlq:billing' 'and an entry that is removed leaves its resources behind'
 run "$lilyq" diff --against new.ini - <old.ini
 like "$out" "^no longer planned
 " 'under a separate heading'
@@ -287,7 +287,7 @@ $off\ndlq_retention = 30d|$off\ndlq_retention = 1m||0|plans the same
 dlq_retention = 30d|dlq_retention = 1m||3|message-ttl was
 $on|$on\npolicy_priority = 3||3|priority was 0, becomes 3
 $on|$on\ndlq_delivery_limit = 9||3|delivery-limit was .*, becomes 9
-$on|$on\npolicy_name = shop||3|2 new, 2 left behind
+$on|$on\npolicy_name = shop||0|plans the same
 policies = false|policies = true||3|a change: 2 new,
 $on|||0|plans the same
 |$off||3|a change: 2 left behind,
@@ -304,8 +304,8 @@ owner = shop|owner = depot||0|the owner has changed
 vhost = shop|vhost = depot||0|'vhost' has changed
 |owns_vhost = yes||0|'owns_vhost' is now set
 EOF
-settings "$on" "$on\npolicy_name = shop" -o markdown
-like "$out" '^### lilyq diff: 2 new, 2 left behind.*! new: ' 'Markdown has the words of the text'
+settings "$off" "$on" -o markdown
+like "$out" '^### lilyq diff: 2 new.*new: ' 'Markdown has the words of the text'
 settings '' '' -o markdown
 is "$out" '### lilyq diff: no change' 'also without a change'
 "$lilyq" plan -q old.ini >saved.json

@@ -333,24 +333,25 @@ billing
   ! queue 'billing.dlq.v2': expires is 60000 (1 min) by operator policy 'it's', plan does not set it
 
 policies
-  ! policy 'lilyq-at-least-once': policy 'drop' of priority 1 is in force instead for queue 'billing'
+  ~ policy 'lilyq-at-least-once:billing': apply-to is 'queues', plan says 'quorum_queues'
+  ~ policy 'lilyq-at-least-once:billing': priority is 0, plan says 2
+  ~ policy 'lilyq-at-least-once:billing': overflow is not set, plan says 'drop-head'
 
 What to do
   ! 2 queues (such as 'orders.created.retry.v2.2000ms'): retries come back sooner than planned, and a classic bucket deletes those that the main queue has no room for: exclude the queue from the policy; to accept somebody else's policy, add its name to 'forget' of [broker]
   ! 2 queues (such as 'orders.created.dlq.v2'): the broker deletes the queue with its dead letters once nobody has read it for that long: exclude the queue from the policy; to accept somebody else's policy, add its name to 'forget' of [broker]
-  ! 1 queue ('billing'): a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish
-  ! 1 policy: only one policy is in force for a queue: raise 'policy_priority' or '--priority', or exclude those queues from the other policy's pattern" \
+  ! 1 queue ('billing'): a full queue drops its oldest messages, which become dead letters untried, instead of refusing new ones, and at-least-once dead-lettering is off: exclude the queue from the policy, or set reject-publish" \
     'and each change is printed, with the policy that causes it'
-is "$err" "lilyq: drift: 6 shadowed; compared with changed.json vhost '/'" 'and counted'
+is "$err" "lilyq: drift: 3 different, 5 shadowed; compared with changed.json vhost '/'
+lilyq: to review the changes: lilyq sync" 'and counted'
 changed "del(.exchanges, .queues, .bindings, .policies | .[].vhost)
     | .parameters += [$(operator_policy op '^billing$' '{"expires": 60000}') | .vhost = \"shop\"]"
 exits 3 'a virtual host that only an operator policy names is that of the file'
 is "$err" "lilyq: drift: 1 shadowed; compared with changed.json vhost 'shop'" \
     'and is reported'
 changed ".policies += [$(policy half '^billing$' '{"max-length": 1}' | jq -c '.priority = 1.5')]" -o json
-is "$(jq -c '.findings[] | [.code, .field, .planned, .actual, .policy, .in_place]' <<<"$out")" \
-    '["queue-shadowed","max-length",{"type":"integer","value":1000},{"type":"integer","value":1},{"name":"half","operator":false,"pattern":"^billing$","priority":"1.5"},true]
-["own-policy-shadowed",null,null,null,{"name":"half","operator":false,"pattern":"^billing$","priority":"1.5"},true]' \
+is "$(jq -c '.findings[] | select(.policy) | [.code, .field, .planned, .actual, .policy, .in_place]' <<<"$out")" \
+    '["queue-shadowed","max-length",{"type":"integer","value":1000},{"type":"integer","value":1},{"name":"half","operator":false,"pattern":"^billing$","priority":"1.5"},true]' \
     'the document has the policy'
 changed ".policies += [$(policy a '(' '{"max-length": 1}'), $(policy b '^billing$' '{"max-length": 1}' | jq -c '.priority = 2'),
     $(policy c 'billing' '{"max-length": 2, "x": 1}' | jq -c '.priority = 2'), $(policy d 'dlq' '{"federation-upstream-set": "all"}' | jq -c '.priority = 3')]"

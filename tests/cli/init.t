@@ -37,11 +37,10 @@ for directory in shop lily; do
         cd "$directory" || bail_out "no $directory"
         "$lilyq" init -q $full >../made.ini && mv ../made.ini lilyq.ini
         is "$(grep -E '^(owner|policy_name) =|lilyq:ignore' lilyq.ini | sort | xargs)" \
-            "owner = $directory policy_name = $directory" \
-            "init $full in $directory names owner and policies, and ignores nothing"
+            "owner = $directory" "init $full in $directory names only the owner, and ignores nothing"
         run "$lilyq" plan -o definitions
-        is "$status$err $(jq -r '.policies[].name' "$out_file" | xargs)" \
-            "0 lilyq-$directory-at-least-once lilyq-$directory-dlq" 'plan passes it in silence, with policies'
+        is "$status$err $(jq -r '.policies[].name | sub(":.*"; "")' "$out_file" | xargs)" \
+            '0 lilyq-at-least-once lilyq-dlq' 'plan passes it in silence, with policies'
         run "$lilyq" lint
         exits 0 'and so does lint'
         rm lilyq.ini && cd "$tmp" || exit
@@ -57,7 +56,7 @@ init_in() {
 hundred=$(printf 'a%.0s' {1..100})
 while IFS='|' read -r directory owner; do
     init_in "$directory"
-    is "$status $(sed -n 's/^\(owner\|policy_name\) = //p' "$out_file" | xargs)" "0 $owner $owner" \
+    is "$status $(sed -n 's/^owner = //p' "$out_file")" "0 $owner" \
         "the directory '${directory:0:20}' gives the owner '${owner:0:20}'"
     cp "$out_file" named.ini
     run "$lilyq" plan -o definitions named.ini

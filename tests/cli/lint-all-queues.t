@@ -277,7 +277,7 @@ is "$status $(jq -c '[.findings[] | .code, .queue]' "$out_file")" \
     "3 $(jq -c '[.findings[] | .code, .queue]' first.json)" 'the file may be the input'
 run "$lilyq" lint rabbit.json --fail-on error --ignore LQ040,LQ048
 like "$status $out" '^0 rabbit.json:[0-9]+' 'findings then have lines, and can be accepted'
-"$lilyq" init | sed 's/^policy_name.*/policies = no/' >quorum.ini
+"$lilyq" init | sed '/^owner/a policies = no' >quorum.ini
 run "$lilyq" lint rabbit.json quorum.ini -o junit
 like "$out" 'LQ016:.*LQ048:' 'entries beside it are checked too'
 run "$lilyq" lint quorum.ini

@@ -80,8 +80,8 @@ while read -r both defined kind list; do
         "$both $defined" "$kind queues under $list"
     for form in "ini $both" "json $defined"; do
         command=(sync --preview "${only_api[@]}") refusal=4 verdict=3
-        # The peer is RabbitMQ 3.10, a plain sync sets no operator policy, and it refuses
-        # to let another policy displace those of the entries.
+        # The peer is RabbitMQ 3.10, a plain sync sets no operator policy, and the
+        # policies of quorum entries depend on the version.
         if [[ "$kind.$form $list" =~ ^own|^quorum.ini|operator|quorum_queues|locator ]]; then
             command=(plan --fail-on error) refusal=3 verdict=0
         fi
@@ -99,7 +99,7 @@ LQ040 LQ040 classic p({"queue-version": 2}), p({expires: 9000})
 LQ040 LQ040 classic p({"queue-version": 2}), p({"queue-version": 1}), p({expires: 9000})
 LQ040 LQ040 classic (p({"queue-version": 2}), p({expires: 9000})) + {operator: true}
 - - classic p({"queue-version": 2}), p({"queue-version": 1})
-LQ034 LQ034 quorum p({overflow: "reject-publish"}), p({overflow: "drop-head"})
+LQ059 LQ034 quorum p({overflow: "reject-publish"}), p({overflow: "drop-head"})
 LQ040 LQ040 classic p({expires: 9000, "queue-leader-locator": "balanced"})
 LQ040 LQ040 classic p({"message-ttl": 5})
 LQ034 LQ034 quorum p({overflow: "drop-head"})
@@ -143,7 +143,7 @@ LQ034 LQ053 quorum p({overflow: "drop-head"})
 LQ048 LQ048 classic p({"message-ttl": 5000, "dead-letter-exchange": "shop", "dead-letter-routing-key": "k"})
 LQ055 LQ055 quorum p({"delayed-retry-type": "all", "delayed-retry-min": 5})
 LQ040 LQ040 classic p({"queue-version": 2}), p({expires: 9000})
-LQ034 LQ034 quorum p({overflow: "reject-publish"}), p({overflow: "drop-head"})
+LQ059 LQ034 quorum p({overflow: "reject-publish"}), p({overflow: "drop-head"})
 LQ022 LQ022 classic p({"max-length-bytes": 256})
 LQ070 LQ070 classic p({"alternate-exchange": "gone"}) + {"apply-to": "exchanges"}
 LQ056 LQ056 classic p({"max-length": 5}), p({"max-length": 6})
@@ -196,6 +196,12 @@ for file in classic.ini classic.json; do
 done
 policies 'p({"max-length": 99999999}) + {priority: 5}'
 run "$lilyq" plan --fail-on error own.ini p.json
-has "$err" "warning: apply will refuse policy 'lilyq-at-least-once'" 'plan warns of a conflict of priorities'
+exits 0 'plan passes a policy that those of the entries can repeat'
+policies 'p({"max-length": 99999999}) + {priority: 5}, p({"max-length": 88888888}) + {priority: 5}'
+run "$lilyq" plan --fail-on error own.ini p.json
+like "$status $err" "^3 .*error: LQ059 .*apply will refuse policy 'lilyq-at-least-once:orders'.* ties with" \
+    'but not two that tie'
+run "$lilyq" policies own.ini p.json
+is "$status $out" '2 ' 'and no policy is printed then'
 
 done_testing

@@ -41,7 +41,7 @@ for exchange in billing shop; do
     like "$err" "'diff --owns-vhost' lists them, and 'sync --against EARLIER' deletes" \
         'which gives each option its command'
     is "$(codes --policies --owns-vhost ours.ini)" \
-        'binding-of-gone-entry exchange-orphaned own-policy-orphaned queue-of-gone-entry' \
+        'binding-of-gone-entry exchange-orphaned queue-of-gone-entry' \
         'unless the file owns the vhost'
 done
 compare -o json ours.ini
@@ -65,13 +65,10 @@ is "$(codes ours.ini)" main-key-shared "a neighbour that gets the plan's message
 entry q x k 'queue_type = quorum' 'retry_attempts = 2' >old.ini
 entry q x k 'queue_type = quorum' 'retry_attempts = 1' >new.ini
 holds old.ini
-edit '.policies[].pattern |= rtrimstr("\\z") + "$"'
-is "$(codes --policies old.ini)" '' "patterns that end in \$ are no drift"
-holds old.ini
 is "$(codes --policies new.ini)" 'binding-orphaned queue-orphaned' \
     'a former bucket belongs in its policy'
 edit 'del((.queues[], .bindings[]) | select(.name // .destination | test("2000ms")))'
-is "$(codes --policies new.ini)" '' 'and its name may stay there after a prune'
+is "$(codes --policies new.ini)" '' 'and its pattern stays right after a prune'
 for pattern in '^q$' '^q(.*ms)?$' '^q(\\.retry\\.v2\\.1000ms|\\.dlq\\.v2)?$'; do
     edit ".policies[0].pattern = \"$pattern\""
     is "$(codes --policies new.ini | grep -o own-policy-different)" own-policy-different \

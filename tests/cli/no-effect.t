@@ -40,11 +40,12 @@ silent() {
 }
 
 quorum='queue_type = quorum'
-for pair in 'dlq_retention = 14d' 'dlq_delivery_limit = 9' 'policy_name = shop' \
-    'policy_priority = 5' 'broker_version = 4.2'; do
+for pair in 'dlq_retention = 14d' 'dlq_delivery_limit = 9' 'policy_priority = 5' \
+    'broker_version = 4.2'; do
     warns "${pair%% *}" "$quorum|[broker]|$pair|policies = no"
     silent "$quorum|[broker]|$pair"
 done
+silent "$quorum|[broker]|policy_name = shop|policies = no"
 retention='[broker]|dlq_retention = 14d'
 off="$retention|policies = no"
 silent "$retention"

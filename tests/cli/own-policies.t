@@ -26,7 +26,7 @@ routing_key = a
 exchange_name = orders
 routing_key = b
 INI
-options=(--priority 3 --dlq-retention 7d --policy-name shop)
+options=(--priority 3 --dlq-retention 7d)
 "$lilyq" plan -q -o definitions --policies --broker-version 4.0 "${options[@]}" \
     lilyq.ini | jq '{rabbit_version: "4.2.5", parameters: []} + .' >all.json
 
@@ -68,23 +68,25 @@ hasnt "$err" 'policies were not compared' 'but not of a plan that has none'
 changed '.policies = []'
 exits 3 'missing policies are drift'
 is "$out" "policies
-  + policy 'lilyq-shop-at-least-once'
-  + policy 'lilyq-shop-dlq'" 'each of them is reported'
-is "$err" "lilyq: drift: 2 missing; compared with changed.json vhost '/'
-lilyq: to set the policies and declare what is missing: lilyq apply --priority 3 --dlq-retention 7d --policy-name shop" \
+  + policy 'lilyq-at-least-once:a'
+  + policy 'lilyq-dlq:a'
+  + policy 'lilyq-at-least-once:b'
+  + policy 'lilyq-dlq:b'" 'each of them is reported'
+is "$err" "lilyq: drift: 4 missing; compared with changed.json vhost '/'
+lilyq: to set the policies and declare what is missing: lilyq apply --priority 3 --dlq-retention 7d" \
     'and counted, and the summary ends with the command that sets them'
 changed '.policies[1] |= (.pattern = "^x$" | ."apply-to" = "all" | .priority = 0
     | .definition = {"delivery-limit": 7, "max-length": 9})'
 exits 3 'a policy that differs is drift'
 is "$out" "policies
-  ~ policy 'lilyq-shop-dlq': pattern is '^x\$', plan says '^([ab]\\.dlq\\.v2)\\z'
-  ~ policy 'lilyq-shop-dlq': apply-to is 'all', plan says 'queues'
-  ~ policy 'lilyq-shop-dlq': priority is 0, plan says 3
-  ~ policy 'lilyq-shop-dlq': delivery-limit is 7, plan says -1
-  ~ policy 'lilyq-shop-dlq': message-ttl is not set, plan says 604800000 (7 d)
-  ~ policy 'lilyq-shop-dlq': max-length is 9, plan does not set it" 'in each field and key'
+  ~ policy 'lilyq-dlq:a': pattern is '^x\$', plan says '^a\\.dlq\\.v2(\\.lilyq-migrate)?\\z'
+  ~ policy 'lilyq-dlq:a': apply-to is 'all', plan says 'quorum_queues'
+  ~ policy 'lilyq-dlq:a': priority is 0, plan says 3
+  ~ policy 'lilyq-dlq:a': delivery-limit is 7, plan says -1
+  ~ policy 'lilyq-dlq:a': message-ttl is not set, plan says 604800000 (7 d)
+  ~ policy 'lilyq-dlq:a': max-length is 9, plan does not set it" 'in each field and key'
 changed '.policies[1].definition["delivery-limit"] = 7' -o json
-is "$(findings)" 'different own-policy-different lilyq-shop-dlq delivery-limit -1 7' \
+is "$(findings)" 'different own-policy-different lilyq-dlq:a delivery-limit -1 7' \
     'which the document has as well'
 is "$(jq -c '[.policies, .drift, .findings[0].in_place, .findings[0].resource]' \
     "$out_file")" '[true,true,true,"policy"]' 'as one that can be fixed in place'
@@ -93,48 +95,56 @@ long=$(printf 'queue-%03d|' {1..99})
 changed ".policies[1].pattern = \"^(${long}x)\$\""
 like "$(grep 'pattern is' <<<"$out")" "^.{1,300}\$" 'a long pattern is cut'
 has "$out" "pattern is '^(queue-001|" 'at where it differs'
-has "$out" "...', plan says '^([ab]\\.dlq\\.v2)\\z'" 'and says that it was'
+has "$out" "...', plan says '^a\\.dlq\\.v2(\\.lilyq-migrate)?\\z'" 'and says that it was'
 
-changed '.policies += [.policies[1] | .name = "lilyq-shop-dlq-2" | .pattern = "^z$"]'
-exits 3 'one that is no longer planned is drift'
-has "$out" "  - policy 'lilyq-shop-dlq-2': no longer planned" 'by its name'
+changed '.policies += [.policies[1] | .name = ("lilyq-dlq:a-2", "lilyq-dlq:z") | .pattern = "^z$"]'
+exits 0 'a policy of lilyq that no queue needs is no drift'
+changed '.policies = [.policies[0, 1] | .name |= rtrimstr(":a") | .pattern |= "^[ab]" + .[2:] | ."apply-to" = "queues"]'
+is "$status $out" '0 ' 'nor are the shared policies of an earlier release'
+"$lilyq" plan -q -o definitions --dlq-retention 7d classic.ini >retention.json
+run "$lilyq" diff --definitions retention.json classic.ini
+exits 3 'a retention that is no longer planned is drift'
+has "$out" "  - policy 'lilyq-dlq-classic:a': no longer planned" 'by the name of its policy'
 has "$out" "sync deletes it with '--policies --owns-vhost'" 'with what to do'
-changed '.policies += [.policies[1] | .name = "lilyq-other-dlq" | .pattern = "^z$"]'
-exits 0 'a policy with another name is not one of ours'
 
 other='{vhost: "/", name: "strict", pattern: "dlq", priority: 9, "apply-to": "queues"}'
-changed ".policies += [$other + {definition: {\"message-ttl\": 99999999999}}]" -o json
+harmless="$other + {definition: {\"max-length\": 99999}}"
+changed ".policies += [$harmless]" -o json
 exits 3 'another policy in force in its place is drift'
-is "$(jq -c '.findings[] | select(.code == "own-policy-shadowed")
-    | [.kind, .name, .queue, .queues, .policy.name, .policy.priority]' "$out_file")" \
-    '["shadowed","lilyq-shop-dlq","a.dlq.v2",2,"strict",9]' \
-    'with the queues that it takes'
+is "$(findings | grep -E 'dlq:a (priority|max-length)')" 'different own-policy-different lilyq-dlq:a priority 10 3
+different own-policy-different lilyq-dlq:a max-length 99999 -' 'since the policy must repeat and outrank it'
+repeat='(.policies[1, 3] |= (.priority = 10 | .definition."max-length" = 99999))'
+changed "$repeat | .policies += [$harmless]"
+exits 0 'which ends the drift'
+changed "${repeat/99999/9} | .policies += [${harmless/99999/9}]"
+has "$status $out" "3 a
+  ! queue 'a.dlq.v2': max-length is 9 by policy 'strict', plan says 1000" \
+    'a repeated key that does harm counts against the other policy'
+changed ".policies += [$harmless + {pattern: \"1000ms\"}]" -o json
+is "$status $(jq -c '[.findings[] | select(.code == "own-policy-shadowed")][0]
+    | [.kind, .name, .queue, .policy.name, .policy.priority]' "$out_file")" \
+    '3 ["shadowed","lilyq-at-least-once:a","a.retry.v2.1000ms","strict",9]' \
+    'a policy for only some buckets cannot be repeated'
 valid 'by the schema'
-changed ".policies += [$other + {definition: {\"message-ttl\": 99999999999}}]"
-has "$out" "  ! policy 'lilyq-shop-dlq': policy 'strict' of priority 9 is in force instead for queue 'a.dlq.v2' and 1 other" \
-    'and in words'
-changed ".policies += [$other + {pattern: \"(\", definition: {\"message-ttl\": 9}}]"
-has "$out" "  ? policy 'lilyq-shop-dlq': policy 'strict' of priority 9 may be in force instead for queue 'a.dlq.v2' and 1 other" \
-    'and so is one for which that is unclear'
-changed '.policies[1].pattern = "^c" | .queues += [.queues[0] | .name = "c.dlq.v2"]'
-has "$out" "  ~ policy 'lilyq-shop-dlq': not as planned, and in force for queue 'c.dlq.v2', which the plan does not have" \
-    'one that may belong to another topology is left alone'
-hasnt "$err" 'lilyq sync' 'as sync would not'
+changed ".policies += [$harmless + {pattern: \"(\"}]"
+like "$status $out" "^3 .*! policy 'lilyq-dlq:a': cannot be set beside policy 'strict'.*cannot know wh" \
+    'nor can one of which it is unclear whether it matches'
 
-changed 'del(.rabbit_version, .policies[1])'
+changed 'del(.rabbit_version, .policies[1, 3])'
 exits 3 'what any broker should have is drift if the version is unknown'
-run "$lilyq" diff --definitions changed.json --policies --policy-name shop --priority 3
+run "$lilyq" diff --definitions changed.json --policies --priority 3
 exits 0 'what an old broker need not have is not drift if the version is unknown'
-has "$out" "  ? policy 'lilyq-shop-dlq': delivery-limit is not shown, plan says -1" \
+has "$out" "  ? policy 'lilyq-dlq:a': delivery-limit is not shown, plan says -1" \
     'but unverified'
-run "$lilyq" diff --definitions all.json --policies --priority 3 --policy-name shop
+run "$lilyq" diff --definitions all.json --policies --priority 3
 exits 3 'other options than it was set with are drift'
 is "$(grep '^  ~ policy' <<<"$out")" \
-    "  ~ policy 'lilyq-shop-dlq': message-ttl is 604800000 (7 d), plan does not set it" 'and says so'
+    "  ~ policy 'lilyq-dlq:a': message-ttl is 604800000 (7 d), plan does not set it
+  ~ policy 'lilyq-dlq:b': message-ttl is 604800000 (7 d), plan does not set it" 'and says so'
 changed 'del(.policies)'
 exits 0 'what the source does not list is not drift'
-is "$(grep "^  ? policy 'lilyq" <<<"$out")" "  ? policy 'lilyq-shop-at-least-once': not shown
-  ? policy 'lilyq-shop-dlq': not shown" 'but unverified'
+is "$(grep "^  ? policy 'lilyq" <<<"$out")" "  ? policy 'lilyq-at-least-once:*': not shown
+  ? policy 'lilyq-dlq:*': not shown" 'but unverified'
 has "$err" 'in sync where verified: 3 unverified' 'by the summary'
 
 changed 'del(.policies[0])' -o junit
@@ -144,7 +154,7 @@ changed . -o junit
 is "$(grep -c '<testcase.* name="policies"' <<<"$out") $(grep -c '<failure' <<<"$out")" \
     '1 0' 'which passes when they are as planned'
 changed 'del(.policies[0])' -o github
-is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-shop-at-least-once'%0Aset with apply" \
+is "$out" "::error title=policies%3A own policy missing::policy 'lilyq-at-least-once:a'%0Aset with apply" \
     'GitHub has an annotation'
 changed 'del(.policies[0])' --fail-on different
 exits 0 'findings that --fail-on leaves out exit with 0'
@@ -155,19 +165,20 @@ sed '/^\[queue:b/,$d' lilyq.ini >old.ini
 run "$lilyq" diff --against old.ini --policies
 exits 3 'a change of plans changes policies'
 has "$out" "policies
-  ~ policy 'lilyq-at-least-once': pattern was '" 'and each is reported'
+  + policy 'lilyq-at-least-once:b'
+  + policy 'lilyq-dlq:b'" 'and each is reported'
 run "$lilyq" diff --against old.ini --policies -o json
-like "$err" 'lilyq sync --against old.ini --policies$' 'with the command that updates it'
+like "$err" 'lilyq apply --policies$' 'with the command that sets them'
 run "$lilyq" diff --against old.ini --no-policies
 has "$err" "; policies were not compared ('--policies')" \
     'the summary says when they were left out'
 run "$lilyq" diff --against classic.ini --policies -o json
-is "$(findings | grep own-policy)" 'missing own-policy-created lilyq-at-least-once - - -
-missing own-policy-created lilyq-dlq - - -' 'some are created'
+is "$(findings | grep own-policy)" \
+    "$(printf 'missing own-policy-created lilyq-%s - - -\n' {at-least-once,dlq}:a {at-least-once,dlq}:b)" 'some are created'
 valid 'by the schema'
 run "$lilyq" diff --against lilyq.ini --policies -o json classic.ini
-is "$(findings | grep own-policy)" 'unexpected own-policy-orphaned lilyq-at-least-once - - -
-unexpected own-policy-orphaned lilyq-dlq - - -' 'some are left'
+is "$(findings | grep own-policy)" \
+    "$(printf 'unexpected own-policy-orphaned lilyq-%s - - -\n' {at-least-once,dlq}:a {at-least-once,dlq}:b)" 'some are left'
 run "$lilyq" diff --against lilyq.ini --policies
 exits 0 'the same plan has the same ones'
 sed 's/^routing_key = b/&\nprefetch_count = 7/' lilyq.ini >same.ini
@@ -197,9 +208,14 @@ is "$(codes --definitions bare.json --policies lilyq.ini)" 'LQ015 LQ033 LQ039' \
 jq ".policies = [$other + {definition: {\"max-length\": 9, \"overflow\": \"drop-head\"}}]" \
     all.json >strict.json
 is "$(codes --definitions strict.json --policies lilyq.ini)" \
-    'LQ015 LQ016 LQ033 LQ034 LQ039 LQ040' 'if another policy wins, that one counts'
+    'LQ015 LQ033 LQ034 LQ039 LQ040' 'the keys of a repeated policy count'
 is "$(codes --definitions strict.json --policies --priority 10 lilyq.ini)" \
-    'LQ015 LQ033 LQ039' 'unless ours does'
+    'LQ015 LQ033 LQ039' 'but not those of a displaced one'
+jq -n '.policies = [{name: "week", pattern: "dlq", definition: {"message-ttl": 604800000}}]' >week.json
+run "$lilyq" plan --fail-on error lilyq.ini week.json
+like "$status $err" "^3 .*error: LQ040 .*'week'" 'a repeated TTL is an error of the policy that has it'
+run "$lilyq" plan --fail-on error --dlq-retention 7d lilyq.ini week.json
+exits 0 'unless the files ask for that retention'
 
 # --- [broker] policies -------------------------------------------------------------------
 

@@ -34,7 +34,7 @@ check() {
         : >got.all
         while IFS= read -r pattern; do
             grep -P -- "$pattern" candidates >>got.all
-        done < <(jq -r --arg kind "^lilyq-$kind(-[0-9]+)?\$" \
+        done < <(jq -r --arg kind "^lilyq-$kind:" \
             '.policies[] | select(.name | test($kind)).pattern' policies.json)
         sort got.all >got
         same got want "$title: $kind matches each of its queues once, and nothing else"
@@ -47,21 +47,6 @@ for input in "$root"/tests/data/plan/*/input.ini; do
     folder=${input%/*}
     check "${folder##*/}" "$input"
 done
-for kind in ceiling plain; do
-    "$root/tests/bench/generate" "$kind" >"$kind.ini"
-    if [[ $kind == plain ]]; then
-        sed -i '/^\[queue:service\.00801\./,$d' plain.ini
-    fi
-    # half of the queues are quorum
-    sed '/^queue_type/d' "$kind.ini" |
-        awk '{ print } /^\[queue:/ && ++n % 2 { print "queue_type = quorum" }' \
-            >"half-$kind.ini"
-    run "$lilyq" policies -q "half-$kind.ini"
-    exits 0 "half of $kind can be quorum"
-    check "$kind" "half-$kind.ini"
-done
-has "$(jq -r '.policies[].name' policies.json)" lilyq-at-least-once-2 \
-    'a large topology has several policies of a kind'
 
 # --- the command -----------------------------------------------------------------
 
@@ -80,8 +65,9 @@ END
 } >lilyq.ini
 run "$lilyq" policies
 exits 0 'reads lilyq.ini by default'
-is "$(jq -c '[.policies[] | [.name, .priority, .definition]]' "$out_file")" \
-    '[["lilyq-at-least-once",0,{"dead-letter-strategy":"at-least-once"}],["lilyq-dlq",0,{"delivery-limit":65535}]]' \
+is "$(jq -c '.policies[0, 1] | [.name, ."apply-to", .priority, .definition]' "$out_file")" \
+    '["lilyq-at-least-once:orders.created","queues",0,{"dead-letter-strategy":"at-least-once"}]
+["lilyq-dlq:orders.created","queues",0,{"delivery-limit":65535}]' \
     'and prints as JSON what every version of the broker accepts'
 is "$err" '' 'without a remark'
 cp "$out_file" json
@@ -95,7 +81,7 @@ is "$err" '' 'says nothing when quiet'
 # limits VERSION: what the policy for DLQs sets in this version.
 limits() {
     run "$lilyq" policies --broker-version "$@"
-    jq -c '[.policies[] | select(.name == "lilyq-dlq").definition]' "$out_file"
+    jq -c '[.policies[] | select(.name == "lilyq-dlq:orders.created").definition]' "$out_file"
 }
 for version in 4.1.4 4.2 4.2.5 4.3.6 5.1; do
     is "$(limits "$version")" '[{"delivery-limit":-1}]' \
@@ -124,18 +110,18 @@ is "$out" '' 'and nothing is printed'
 has "$err" "'--broker-version' must be a version such as 4.3 or 3.10.8, not 'new'" 'but why'
 
 run "$lilyq" policies -q --priority 7 --policy-name shop --vhost 'a "b"'
-is "$(jq -c '[.policies[] | [.vhost, .name, .priority]]' "$out_file")" \
-    '[["a \"b\"","lilyq-shop-at-least-once",7],["a \"b\"","lilyq-shop-dlq",7]]' \
-    'accepts a virtual host, a name and a priority'
-run "$lilyq" policies --policy-name "it's"
-exits 2 'but not any name'
+is "$(jq -c '[.policies[0, 1] | [.vhost, .name, .priority]]' "$out_file")" \
+    '[["a \"b\"","lilyq-at-least-once:orders.created",7],["a \"b\"","lilyq-dlq:orders.created",7]]' \
+    'accepts a virtual host and a priority, and ignores a name'
+run "$lilyq" policies --native-retry --policy-name "it's"
+exits 2 'native retry does not take any name'
 has "$err" "the name of policies must be 1 to 100 letters, digits, '.', '_' and '-', not 'it's'" \
     'and says which'
 run "$lilyq" policies --vhost $'\xff'
 exits 2 'nor any virtual host'
 
 run "$lilyq" policies -q -o text
-has "$out" $'lilyq-at-least-once (priority 0): keeps a message until its dead-letter target has it\n  dead-letter-strategy = at-least-once\n' \
+has "$out" $'lilyq-at-least-once:orders.created (priority 0): keeps a message until its dead-letter target has it\n  dead-letter-strategy = at-least-once\n' \
     'shows people what is in a policy'
 has "$out" $'\n    orders.created.retry.v2.4800ms\n' 'and for which queues'
 hasnt "$out" legacy 'what others declare is left to them'

@@ -4,7 +4,7 @@
 
 . "${BASH_SOURCE[0]%/*}/../lib/tap.sh"
 
-"$lilyq" init | sed '/^policy_name/d' >plain.ini
+"$lilyq" init >plain.ini
 printf '%s\n' 'policy_name = shop' 'policy_priority = 7' 'dlq-retention = 1d12h' \
     'dlq_delivery_limit = 50' 'broker_version = 4.2' '[broker:qa]' 'dlq_retention = "1h" # short' |
     cat plain.ini - >lilyq.ini
@@ -26,26 +26,22 @@ run "$lilyq" diff --definitions held.json --env qa --dlq-retention 36h
 exits 0 'and an option before that'
 
 # prints EXPECTED NAME FILE KEYS [OPTION...]: with these keys added to [broker], `plan -o
-# $format` succeeds. EXPECTED is "unnamed" for a warning about default names, and the policies.
+# $format` succeeds. EXPECTED has the kinds of its policies.
 prints() {
     printf '%s\n' "$4" | cat "$3" - >keys.ini
     run "$lilyq" plan -o "$format" "${@:5}" keys.ini
-    is "$status $({
-        sed -n "s/.*warning: the policies have the default names.*'policy_name'.*/unnamed/p" "$err_file"
-        grep -oP '"name": "\Klilyq-[a-z-]+(?=", "(vhost|pattern))' "$out_file" | sort -u
-    } | xargs)" "0 $1" "$2"
+    is "$status $(grep -oP '"name": "\Klilyq-[a-z-]+(?=:)' "$out_file" | sort -u | xargs)" "0 $1" "$2"
 }
 
 both='lilyq-at-least-once lilyq-dlq'
-named='lilyq-shop-at-least-once lilyq-shop-dlq'
 sed '/^queue_type/d' plain.ini >classic.ini
 printf '%s\n' '[[rabbitmq.topology.queues]]' {name,exchange_name,routing_key}' = "a"' 'queue_type = "quorum"' \
     retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' >bare.toml
 for format in definitions kubernetes terraform; do
     cluster=()
     [[ $format != kubernetes ]] || cluster=(--cluster rabbit)
-    prints "unnamed $both" "$format has the policies, and warns of their default names" plain.ini '' "${cluster[@]}"
-    prints "$named" 'a name in the file is enough' plain.ini 'policy_name = shop' "${cluster[@]}"
+    prints "$both" "$format has the policies" plain.ini '' "${cluster[@]}"
+    prints "$both" 'whatever name the file has' plain.ini 'policy_name = shop' "${cluster[@]}"
     like "$err$out" '^[{].*delivery-limit[\": ]+65535' 'without a version, their limit suits all'
     prints '' 'a file may turn them off' plain.ini 'policies = no' --fail-on error "${cluster[@]}"
     prints '' 'classic queues have none' classic.ini '' --fail-on error "${cluster[@]}"
@@ -54,18 +50,16 @@ for format in definitions kubernetes terraform; do
 done
 format=json prints '' 'a plan that declares nothing has none' plain.ini ''
 format=definitions
-prints "unnamed $both" 'an environment may ask for them' plain.ini $'policies = no\n[broker:qa]\npolicies = true' \
+prints "$both" 'an environment may ask for them' plain.ini $'policies = no\n[broker:qa]\npolicies = true' \
     --env qa --vhost shop
 LILYQ_ENV=other run "$lilyq" plan -o definitions --vhost shop plain.ini
 like "$status $out$err" "^2 lilyq: .*'other'" 'an unknown environment is refused, as it may have other policies'
-prints "$named" 'a name on the command line is enough' plain.ini '' --policy-name shop
-prints "$both" 'so is a virtual host without other teams' plain.ini 'owns_vhost = yes'
 
 sed '/^retry_attempts/a topology_ownership = external\
 dead_letter_exchange = dead\
 dead_letter_routing_key = dead' plain.ini >external.ini
-prints '' 'classic queues have no policy to overwrite' classic.ini '' --policies --fail-on error
-prints 'unnamed lilyq-dlq-classic' 'unless they have a retention' classic.ini 'dlq_retention = 7d' --fail-on error
+prints '' 'classic queues have no policy' classic.ini '' --policies --fail-on error
+prints lilyq-dlq-classic 'unless they have a retention' classic.ini 'dlq_retention = 7d' --fail-on error
 prints '' 'external entries have no policy even then' external.ini 'dlq_retention = 7d' --fail-on error
 
 "$lilyq" plan -q -o definitions plain.ini >printed.json
@@ -76,7 +70,7 @@ for version in 3.10.8 3.13.7 4.0.5 4.2.5 4.3.6 ''; do
     is "$status $out$err" "0 lilyq: in sync: held.json vhost '/' holds what is planned" \
         "diff accepts what was printed without a version, on ${version:-an unknown one}"
     run "$lilyq" diff --definitions - plain.ini < <(sed s/65535/65534/ held.json)
-    like "$out" 'delivery-limit is 65534|lilyq-dlq.: no longer planned' 'but no other limit'
+    like "$out" 'delivery-limit is 65534|lilyq-dlq:.*: no longer planned' 'but no other limit'
 done
 
 sed -i 's/1d12h/604800/; s/= 4.2/= new/' lilyq.ini

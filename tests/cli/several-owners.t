@@ -29,8 +29,9 @@ definitions mail three >json/c.json
 cp ini/a.ini json/b.json mixed
 
 run "$lilyq" plan -o definitions ini
-like "$status $out$err" "^2 lilyq: .*'policy_name' differs.*one owner at a time" \
-    'plan prints no policies for owners who each name their own'
+is "$status $(jq -r '.policies[].name' "$out_file" | xargs)" \
+    "0 $(echo lilyq-{at-least-once,dlq}:mail.created lilyq-{at-least-once,dlq}:shop.created)" \
+    'plan prints the policies of all owners'
 for directory in ini json mixed; do
     output=(-o definitions --vhost /)
     [[ $directory != ini ]] || output=()
@@ -94,7 +95,7 @@ entries shop 'vhost = shop' 'policy_priority = 5' >elsewhere.ini
 run "$lilyq" lint ini/a.ini elsewhere.ini
 like "$status $err" "^0 .*'policy_priority' differs from that of another owner, so it is not used" \
     'a key on which the files differ counts for none'
-run "$lilyq" plan -o definitions --policy-name both ini/a.ini elsewhere.ini
+run "$lilyq" plan -o definitions ini/a.ini elsewhere.ini
 like "$status $err" "^2 .*'vhost' differs" 'and no virtual host is guessed'
 
 entries shop 'policies = no' >unprotected.ini

@@ -287,7 +287,7 @@ exits 2 'nor does an empty pipe'
 
 for full in '' --full; do
     "$lilyq" init -q --owner shop $full >lilyq.ini
-    is "$(grep '^[^#;]' lilyq.ini | LC_ALL=C sort)" $'[broker]\nowner = shop\npolicy_name = shop' \
+    is "$(grep '^[^#;]' lilyq.ini | LC_ALL=C sort)" $'[broker]\nowner = shop' \
         "init $full prints only [broker]"
     is "$(grep -c '^;manage_external = yes' lilyq.ini)" 1 'and offers to deploy external entries'
 done

@@ -253,7 +253,7 @@ usage 'policies have formats of their own' \
     "'--output' must be json, rabbitmqctl or text, not 'tree'" policies -o tree
 run "$lilyq" plan --policies --broker-version 4.0 entries.ini
 exits 0 'policies and a version go with every format of a plan'
-sed 's/^policy_name.*/policies = no/' entries.ini >unprotected.ini
+sed '/^owner/a policies = no' entries.ini >unprotected.ini
 for option in '--priority 1' '--policy-name a' '--dlq-delivery-limit 1' '--dlq-retention 7d'; do
     # shellcheck disable=SC2086 # words
     usage "${option% *} is about policies" \

@@ -41,15 +41,15 @@ apply
 exits 5 'without a broker for the rest, it is partly applied'
 is "$(results)" '["partly","created","created","created"]' 'the policies are set'
 is "$(sed -n 's/^PUT \(.*\) HTTP.*/\1/p' requests)" \
-    '/api/policies/a%2Fb/lilyq-at-least-once
-/api/policies/a%2Fb/lilyq-dlq
-/api/policies/a%2Fb/lilyq-dlq-classic' 'each once, at a path that is encoded'
+    '/api/policies/a%2Fb/lilyq-at-least-once%3Aa
+/api/policies/a%2Fb/lilyq-dlq%3Aa
+/api/policies/a%2Fb/lilyq-dlq-classic%3Ab' 'each once, at a path that is encoded'
 is "$(grep -ci '^content-type: application/json' requests)" 3 'as JSON'
 is "$(grep -ci '^expect:' requests)" 0 'without waiting for leave'
 is "$(awk '/^\{/ { on = 1 } on; /^\}/ { on = 0 }' requests | jq -cs '.[]')" \
-    '{"pattern":"^(a)\\z","apply-to":"queues","priority":0,"definition":{"dead-letter-strategy":"at-least-once"}}
-{"pattern":"^(a\\.dlq\\.v2)\\z","apply-to":"queues","priority":0,"definition":{"message-ttl":86400000}}
-{"pattern":"^(b\\.dlq\\.v2)\\z","apply-to":"queues","priority":0,"definition":{"message-ttl":86400000}}' \
+    '{"pattern":"^a(\\.retry\\.v2\\.[0-9]+ms)?(\\.lilyq-migrate)?\\z","apply-to":"queues","priority":0,"definition":{"dead-letter-strategy":"at-least-once"}}
+{"pattern":"^a\\.dlq\\.v2(\\.lilyq-migrate)?\\z","apply-to":"queues","priority":0,"definition":{"message-ttl":86400000}}
+{"pattern":"^b\\.dlq\\.v2(\\.lilyq-migrate)?\\z","apply-to":"queues","priority":0,"definition":{"message-ttl":86400000}}' \
     'with what the API takes'
 is "$(jq -c '[.exchanges[], .queues[], .bindings[] | .result] | unique' \
     "$out_file")" '["not_done"]' 'and nothing else is done'
@@ -78,7 +78,7 @@ fails() {
         "$1: and what is done"
     end_peer
 }
-fails put400 5 failed "policy 'lilyq-dlq': management API "
+fails put400 5 failed "policy 'lilyq-dlq:a': management API "
 has "$err" 'the request is refused: Validation failed\x0a\x0apattern is odd\x0a (400)' \
     'in words of the API'
 is "$(jq -c '.policies[1].code' "$out_file")" 400 'with the status of HTTP'
@@ -89,7 +89,7 @@ fails puthangup 5 uncertain 'the peer hung up without an answer'
 fails putcut 5 uncertain 'the answer broke off'
 fails put302 5 failed 'the server redirects'
 for mode in putpage putjson put200 put202; do
-    fails $mode 5 uncertain "to PUT policies/a%2Fb/lilyq-dlq is not the broker's"
+    fails $mode 5 uncertain "to PUT policies/a%2Fb/lilyq-dlq%3Aa is not the broker's"
 done
 
 # --- before anything is set -------------------------------------------------------

@@ -116,7 +116,7 @@ for format in json rabbitmqctl; do
         "$lilyq" permissions -o "$format" --vhost "it's" small.ini
 done
 for options in '-o json' '-o rabbitmqctl' '-o text' '--native-retry' \
-    '--native-retry -o text' '--policy-name a~'; do
+    '--native-retry -o text' '--native-retry --policy-name a~'; do
     # shellcheck disable=SC2086 # words
     sweep "policies $options survive any failed allocation" '' \
         "$lilyq" policies --vhost "it's" $options small.json
@@ -172,7 +172,7 @@ for format in text json; do
     sweep "what policies change as $format survives any failed allocation" '' \
         "$lilyq" diff -o "$format" --definitions policies.json accents.ini
 done
-jq '.policies = [{vhost: "/", name: "lilyq-dlq", pattern: "^b$", priority: 2,
+jq '.policies = [{vhost: "/", name: "lilyq-dlq:a", pattern: "^b$", priority: 2,
     "apply-to": "all", definition: {"message-ttl": 9}}, {vhost: "/", name: "p",
     pattern: "^a$", priority: 9, "apply-to": "queues", definition: {}},
     {vhost: "/", name: "lilyq-dlq-2", pattern: "x", definition: {}}]' \

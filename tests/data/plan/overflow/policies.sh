@@ -1,5 +1,11 @@
 # says when classic DLQs drop a message
-rabbitmqctl set_policy -p / --apply-to queues --priority 0 \
-    lilyq-dlq-classic \
-    '^([ab]\.dlq\.v2)\z' \
+rabbitmqctl set_policy -p / --apply-to classic_queues --priority 0 \
+    lilyq-dlq-classic:a \
+    '^a\.dlq\.v2(\.lilyq-migrate)?\z' \
+    '{"message-ttl": 604800000}'
+
+# says when classic DLQs drop a message
+rabbitmqctl set_policy -p / --apply-to classic_queues --priority 0 \
+    lilyq-dlq-classic:b \
+    '^b\.dlq\.v2(\.lilyq-migrate)?\z' \
     '{"message-ttl": 604800000}'
