@@ -26,7 +26,7 @@ struct lq_stock {
     struct lq_count ready; /* messages */
     struct lq_count unacked;
     uint64_t total; /* known messages in any state, those in `temporary` too */
-    uint64_t temporary; /* messages in the temporary queue of a migration */
+    uint64_t temporary;   /* messages in the temporary queue of a migration */
     struct lq_count held; /* by the `holders`; not in `total` */
     struct lq_count bytes;
     struct lq_count consumers;

@@ -41,12 +41,12 @@ struct lq_target_queue {
     size_t keyless; /* messages of Lily whose routing key is unknown */
     uint64_t body_bytes;
     uint64_t property_bytes;
-    size_t delayed;  /* messages with a future delivery time */
-    uint64_t held;   /* in a queue that drops its head; set by lq_preflight() */
+    size_t delayed; /* messages with a future delivery time */
+    uint64_t held;  /* in a queue that drops its head; set by lq_preflight() */
     /* What it holds for its own dead-letter queue; set by lq_preflight(). */
     uint64_t dead_letters;
-    size_t inferred; /* messages whose origin no header names */
-    size_t rekeyed;  /* messages that get another routing key */
+    size_t inferred;   /* messages whose origin no header names */
+    size_t rekeyed;    /* messages that get another routing key */
     size_t unroutable; /* those that reach no queue if it dead-letters them */
     const char *unroutable_key; /* of the last of them, as a dead letter */
     bool relies_on_dlx; /* no framework publishes their failures itself */
