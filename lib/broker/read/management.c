@@ -61,7 +61,7 @@ static const struct question states = {
     "queues",
     "?disable_stats=true&enable_queue_totals=true"
     "&columns=name,vhost,type,state,members,online,policy,operator_policy,"
-    "messages",
+    "messages,messages_ready,messages_unacknowledged",
     LQ_DOCUMENT_FIGURES};
 /* the least that shows how many queues there are */
 static const struct question page = {

@@ -330,6 +330,19 @@ static bool is_down(const json_t *object)
             json_array_size(online) <= json_array_size(members) / 2);
 }
 
+/* Whether most of a queue's `messages` are neither ready nor unacknowledged. */
+static bool is_mostly_held(const json_t *totals, uint64_t messages)
+{
+    uint64_t ready = 0;
+    uint64_t unacked = 0;
+
+    return lq_json_as_count(json_object_get(totals, "messages_ready"),
+                            &ready) &&
+           lq_json_as_count(json_object_get(totals, "messages_unacknowledged"),
+                            &unacked) &&
+           ready + unacked + messages / 2 < messages;
+}
+
 void lq_take_figures(struct lq_intake *intake, const json_t *object)
 {
     const char *const name = lq_check_text(&intake->check, object, "name");
@@ -354,6 +367,7 @@ void lq_take_figures(struct lq_intake *intake, const json_t *object)
         queue->has_total = false;
     } else if (lq_json_text_is(object, "state", "running")) {
         queue->has_total = lq_json_as_count(messages, &queue->messages);
+        queue->is_mostly_held = is_mostly_held(object, queue->messages);
     }
 }
 
