@@ -1,4 +1,4 @@
-"""Runs the commands of CHANGING OR REMOVING ENTRIES in lilyq-tools(7), for tool-changes.t."""
+"""Runs the commands of lilyq-tools(7) and lilyq-upgrading(7) for both tools, for tool-changes.t."""
 
 import os
 import pathlib
@@ -11,9 +11,16 @@ import pika
 from harness import broker
 from harness.fixture import entry, run_cases
 
-PAGE = (pathlib.Path(__file__).parents[2] / "man/lilyq-tools.7").read_text()
-DISPLAYS = re.findall(r"(?ms)^\.Bd -literal\n(.*?)^\.Ed",
-                      PAGE.partition(".Sh CHANGING OR REMOVING ENTRIES\n")[2].replace(r"\e", "\\"))
+
+def displays(page, heading):
+    """Return the commands that a manual page displays after a heading."""
+    text = (pathlib.Path(__file__).parents[2] / "man" / page).read_text()
+    return re.findall(r"(?ms)^\.Bd -literal\n(.*?)^\.Ed",
+                      text.partition(f"{heading}\n")[2].replace(r"\e", "\\"))
+
+
+DISPLAYS = displays("lilyq-tools.7", ".Sh CHANGING OR REMOVING ENTRIES")
+UPGRADES = displays("lilyq-upgrading.7", ".Ss Policies under Terraform or Kubernetes")
 # Each step runs in a new shell, which needs the function that an earlier step has defined.
 FUNCTION = re.search(r"(?ms)^manifests\(\) .*?^}\n", "".join(DISPLAYS))[0]
 # What Kustomize's namePrefix does.
@@ -25,6 +32,8 @@ DEPLOY = {
     "terraform": "lilyq plan -o terraform --fail-on never > lilyq.tf.json && terraform apply",
     "kubectl": "lilyq plan -o kubernetes --cluster rabbit --fail-on never | "
                f"{ADD_PREFIX} | kubectl apply -f -"}
+# Turns the output for the one entry 'jobs' into one with the policy names of 2.0.0.
+FORMER_NAMES = r"sed -E 's/(lilyq-(at-least-once|dlq))[-_:]jobs[-_0-9a-f]*/\1/g'"
 SHORT, LONG = 8000, 300000  # delays in ms: sync waits for the first, and not for the second
 
 
@@ -34,7 +43,7 @@ class Team:
     Quorum queues are deployed with policies and a namePrefix, and classic ones with neither.
     """
 
-    def __init__(self, test, name, tool, queue_type, entries):
+    def __init__(self, test, name, tool, queue_type, entries, deploys=True):
         self.test, self.name, self.tool, self.queue_type = test, name, tool, queue_type
         self.file = test.file.parent / name / "lilyq.ini"
         self.file.parent.mkdir()
@@ -42,16 +51,16 @@ class Team:
             display for display in DISPLAYS
             if tool in display or not any(other in display for other in TOOLS))
         self.write(entries)
-        self.run(DEPLOY[tool])
+        if deploys:
+            self.run(DEPLOY[tool])
 
     def write(self, entries):
         """Write the entries, given as their keys by name. The former file becomes old.ini."""
         if self.file.exists():
             self.file.rename(self.file.with_name("old.ini"))
         self.file.write_text(
-            f"[broker]\npolicy_name = {self.name}\n"
-            + "".join(entry(name, **{"queue_type": self.queue_type, **keys})
-                      for name, keys in entries.items()))
+            "".join(entry(name, **{"queue_type": self.queue_type, **keys})
+                    for name, keys in entries.items()))
 
     def run(self, commands, succeeds=True):
         """Run shell commands, and return all that they print. `--yes` answers sync's question."""
@@ -224,25 +233,21 @@ def terraform_leaves_no_secret(test):
         team.run(search, succeeds=False)
 
 
-def new_queues_stay_protected_when_the_operator_declares_again(test, count):
-    names = [letter * 150 for letter in "bcdefgh"[:count]]
-    team = Team(test, "sales", "kubectl", "quorum", dict.fromkeys(names, retried(100)))
-    # With many entries, the added entry moves queues from one policy to the next.
-    team.write({"added" * 30: retried(200), **dict.fromkeys(names, retried(100)),
-                names[0]: retried(200, routing_key="new")})
+def new_queues_stay_protected_when_the_operator_declares_again(test):
+    team = Team(test, "sales", "kubectl", "quorum", {"jobs": retried(100)})
+    team.write({"added": retried(200), "jobs": retried(200, routing_key="new")})
     for step in (team.adopt, team.release, team.sync, "kubectl rollout restart"):
         team.run(step)
     topology = test.vhost.topology()
     patterns = [pattern for pattern, definition in topology.policies.values()
                 if "dead-letter-strategy" in definition]
-    assert (len(patterns) > 1) == (count > 1), patterns
     for queue in topology.queues:
         if not queue.endswith(".dlq.v2"):
             assert re.search("|".join(patterns).replace(r"\z", "$"), queue), queue
     sync_again = team.sync.replace("lilyq sync", "lilyq sync --against old.ini")
     for step in (sync_again, "kubectl rollout restart", team.take_over, team.take_over):
         team.run(step)
-    assert not is_routed(test, "shop", names[0])
+    assert not is_routed(test, "shop", "jobs")
     team.run('lilyq diff --owner "$OWNER"')
 
 
@@ -286,22 +291,23 @@ def further_bindings_are_deployed(test, tool):
     assert f"exchanges/{test.vhost.name}/billing" not in state, "the tool could delete it"
 
 
-def names_repair_overwritten_policies(test):
-    def protected():
-        return {name for name in ("jobs", "mail")
-                for pattern, definition in test.vhost.topology().policies.values()
-                if name in pattern and "dead-letter-strategy" in definition}
+def upgrade_keeps_held_retries(test, tool):
+    def holds_retries_under(policy):
+        bucket = broker.api("GET", f"queues/{test.vhost.name}/jobs.retry.v2.100ms")
+        held = bucket.get("messages_dlx", 0)
+        return bucket.get("policy") == policy and 0 < held == 100 - test.vhost.ready("jobs")
 
-    teams = [Team(test, name, "terraform", "quorum", {name: {}}) for name in ("jobs", "mail")]
-    for team in teams:
-        team.run("sed -i.named /policy_name/d lilyq.ini")
-        assert "'policy_name'" in team.run(DEPLOY["terraform"])
-    assert protected() == {"mail"}
-    for team in teams:
-        team.run("mv lilyq.ini.named lilyq.ini && lilyq apply")
-    for team in teams:
-        team.run(DEPLOY["terraform"])
-        assert protected() == {"jobs", "mail"}
+    team = Team(test, "sales", tool, "quorum", {"jobs": retried(100, limit=5)}, deploys=False)
+    team.run({"terraform": f"lilyq plan -o terraform --fail-on never | {FORMER_NAMES} > old.json"
+                           " && cp old.json lilyq.tf.json && terraform apply",
+              "kubectl": "lilyq plan -o kubernetes --cluster rabbit --fail-on never | "
+                         f"{FORMER_NAMES} > old.json && kubectl apply -f old.json"}[tool])
+    test.fill(range(100), "shop.retry.v2", "jobs.retry.100ms")
+    broker.wait_until(lambda: holds_retries_under("lilyq-at-least-once"), "retries are held")
+    team.run(next(commands for commands in UPGRADES if tool in commands))
+    assert test.vhost.topology().policies.keys() == {"lilyq-at-least-once:jobs", "lilyq-dlq:jobs"}
+    broker.wait_until(lambda: holds_retries_under("lilyq-at-least-once:jobs"), "they still are")
+    team.run("lilyq diff")
 
 
 if __name__ == "__main__":
@@ -313,8 +319,8 @@ if __name__ == "__main__":
         (release_fails_for_wrong_input, "kubectl", "PREFIX=", "not found"),
         (terraform_destroys_nothing_after_a_wrong_old_file,),
         (terraform_leaves_no_secret,),
-        *((new_queues_stay_protected_when_the_operator_declares_again, count) for count in (1, 7)),
+        (new_queues_stay_protected_when_the_operator_declares_again,),
         *((control_loses_retries_and_neighbour_without_the_steps, tool) for tool in TOOLS),
         (control_cannot_update_or_delete_an_unreleased_queue_resource,),
         *((further_bindings_are_deployed, tool) for tool in TOOLS),
-        (names_repair_overwritten_policies,)]))
+        *((upgrade_keeps_held_retries, tool) for tool in TOOLS)]))

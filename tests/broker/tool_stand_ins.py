@@ -2,7 +2,7 @@
 
 Terraform's provider cyrilgdn/rabbitmq has no package, and RabbitMQ's messaging topology operator
 needs a Kubernetes cluster. So this program sends the test broker the requests that their source
-code sends. It knows only the commands of lilyq-tools(7), and keeps its resources in ./state.json.
+code sends. It knows only the commands of the manual, and keeps its resources in ./state.json.
 Unlike the operator, it has finished its work when it exits.
 """
 
@@ -63,7 +63,8 @@ def terraform(state, *arguments):
     if arguments[:2] == ("show", "-json"):
         print(pathlib.Path(arguments[2]).read_text(encoding="utf-8"))
         return
-    resources = json.loads(pathlib.Path("lilyq.tf.json").read_text(encoding="utf-8"))["resource"]
+    resources = [resource for file in sorted(pathlib.Path().glob("*.tf.json"))
+                 for resource in json.loads(file.read_text(encoding="utf-8"))["resource"]]
     addresses = [f"{kind}.{name}" for each in resources for kind in each for name in each[kind]]
     objects = objects_of("terraform", [{"resource": [each]} for each in resources])
     wanted = dict(zip(addresses, objects))
@@ -104,13 +105,13 @@ def finalize(resource):
 
 
 def kubectl(state, verb, *arguments):
-    """Run `apply`, `get` or `delete` with `-f FILE`, or `rollout restart` for the operator."""
+    """Run `apply`, `get`, `wait` or `delete` with `-f FILE`, or `rollout restart`."""
     if (verb, *arguments) == ("rollout", "restart"):
         for resource in state.values():
             with ignoring_missing():  # the queue of a former binding may be gone
                 declare(*resource["object"])
         return
-    assert verb in ("apply", "get", "delete"), verb
+    assert verb in ("apply", "get", "wait", "delete"), verb
     text = "".join(
         sys.stdin.read() if file == "-" else pathlib.Path(file).read_text(encoding="utf-8")
         for option, file in zip(arguments, arguments[1:]) if option == "-f")
@@ -118,7 +119,7 @@ def kubectl(state, verb, *arguments):
     names = [f"{item['kind']}/{item['metadata']['name']}" for item in items]
     if verb != "apply" and "--ignore-not-found" not in arguments and names - state.keys():
         sys.exit(f"not found: {names - state.keys()}")
-    if verb == "get":
+    if verb in ("get", "wait"):
         return
     if verb == "delete":
         for name in filter(state.get, names):
