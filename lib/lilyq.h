@@ -570,8 +570,7 @@ LILYQ_API enum lilyq_status lilyq_add_error(struct lilyq *run, const char *key,
  * Chooses entries by name; the list ends with NULL. From now on,
  * lilyq_render(), lilyq_apply(), lilyq_diff(), lilyq_lint() and
  * lilyq_count_planned() are about these alone, with the exchanges that they
- * share with others. Policies stay those of the whole plan, as one is for the
- * queues of many entries. Everything else is about all entries. With
+ * share with others, and their policies. All else is about all entries. With
  * definitions files, which lilyq_lint() then refuses, a name also chooses a
  * queue, exchange or policy, with what it needs. LILYQ_OK, LILYQ_INVALID (there
  * is no plan, or no such name) or LILYQ_NOMEM.
@@ -747,9 +746,9 @@ lilyq_explain(struct lilyq *run, const char *queue,
 
 /* The policies to give a topology; zeroed fields mean the default. */
 struct lilyq_policy_options {
-    const char *name; /* names them "lilyq-NAME-..."; NULL: "lilyq-..." */
+    const char *name; /* a part of the names of native retry's policies */
     const char *broker_version; /* "4.0"; NULL: not known */
-    unsigned priority;
+    unsigned priority; /* the least; a policy below it is not repeated */
     unsigned dlq_delivery_limit;    /* of quorum DLQs; 0: none */
     unsigned dlq_retention_seconds; /* of messages in DLQs; 0: for ever */
     bool native_retry; /* instead, policies that make the broker retry */
@@ -1169,8 +1168,8 @@ struct lilyq_imported {
 
 /*
  * Derives queue entries from what a broker holds or exported, plans them, and
- * compares them with the same source. The run must be new; then it is as if the
- * entries had been loaded, planned and compared with lilyq_diff(). Of `source`,
+ * compares them and their policies with the same source. The run must be new;
+ * then it is as if they had been loaded, planned and compared. Of `source`,
  * only definitions count, or a connection with a management API. `options` and
  * `hooks` may be NULL. LILYQ_OK whatever differs. Otherwise there is nothing to
  * render: LILYQ_INVALID (also when the source has no retries and no dead

@@ -67,7 +67,7 @@ def the_same_event_from_a_topic_exchange(shop):
 
 def refused_beside_another_entry(reader):
     """Deploy an entry of ledger on 'billing', and try to subscribe. Return ledger's next file."""
-    theirs = ("[broker]\nowner = ledger\npolicy_name = ledger\n[queue:ledger.invoices]\n"
+    theirs = ("[broker]\nowner = ledger\n[queue:ledger.invoices]\n"
               "exchange_name = ledger\nrouting_key = invoice.paid\nretry_attempts = 3\n"
               f"queue_type = quorum\n{LIMITS}")
     reader.write("ledger.ini",
