@@ -62,7 +62,7 @@ deaths() {
     end publish
     bring diff $((($2) % 2)).ini
     exits 0 'the broker is as planned'
-    is "$(api GET "definitions/$vhost" | grep -c 'lilyq-migrate')" 0 \
+    is "$(api GET "definitions/$vhost" | jq 'del(.policies)' | grep -c 'lilyq-migrate')" 0 \
         'and no temporary queue is left'
     told=$((told + window * $2))
     all_there "$type, $1"
