@@ -74,7 +74,7 @@ for directory in 日本 ' '; do
     init_in "$directory"
     like "$status $out$err" "^2 lilyq: .*'--owner'" "the directory '$directory' gives no owner"
     init_in "$directory" --owner shop
-    has "$status $out" $'\nowner = shop\n' 'and the option names one'
+    like "$status $out" $'^0 .*\nowner = shop$' 'and the option names one'
 done
 run env -C / "$lilyq" init
 like "$status $out$err" "^2 lilyq: .*'--owner'" 'nor does the root'

@@ -137,7 +137,7 @@ while read -r both defined kind list; do
     tested+=" $both"
 done <<'END'
 LQ040 LQ052 classic p({"message-ttl": 86400000})
-LQ040 LQ016 quorum p({"delivery-limit": 3})
+LQ035 LQ016 quorum p({"delivery-limit": 3})
 LQ034 LQ050 quorum p({overflow: "drop-head", "dead-letter-strategy": "at-least-once"})
 LQ034 LQ053 quorum p({overflow: "drop-head"})
 LQ048 LQ048 classic p({"message-ttl": 5000, "dead-letter-exchange": "shop", "dead-letter-routing-key": "k"})

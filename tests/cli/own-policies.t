@@ -214,7 +214,8 @@ is "$(codes --definitions strict.json --policies --priority 10 lilyq.ini)" \
 jq -n '.policies = [{name: "week", pattern: "dlq", definition: {"message-ttl": 604800000}}]' >week.json
 run "$lilyq" plan --fail-on error lilyq.ini week.json
 like "$status $err" "^3 .*error: LQ040 .*'week'" 'a repeated TTL is an error of the policy that has it'
-run "$lilyq" plan --fail-on error --dlq-retention 7d lilyq.ini week.json
+printf '[broker]\ndlq_retention = 7d\n' | cat lilyq.ini - >week.ini
+run "$lilyq" plan --fail-on error week.ini week.json
 exits 0 'unless the files ask for that retention'
 
 # --- [broker] policies -------------------------------------------------------------------
