@@ -256,7 +256,7 @@ awk '/^```ini$/ { on = !seen++; next } /^```/ { on = 0 } on' "$root/README.md" \
 sed 's/^retry_attempts = 3/retry_attempts = 5\nretry_backoff_millis = 3000/' \
     before.ini >lilyq.ini
 run "$lilyq" diff --against before.ini
-is "$err" 'lilyq: a change: 10 new, 1 changed, 6 left behind, compared with before.ini
+is "$err" 'lilyq: a change: 10 new, 6 left behind, compared with before.ini
 lilyq: to review the changes: lilyq sync --against before.ini' \
     'the last lines say what a change takes'
 

@@ -29,11 +29,11 @@ is "$out" '' 'and prints nothing'
 is "$err" "lilyq: no entry is named 'order.paid'; did you mean 'orders.paid'?
 lilyq: no entry is named 'nonesuch'" 'and says what was meant'
 
-# Policies are for all entries, so that setting them again changes nothing.
 "$lilyq" plan -q -o definitions --policies --broker-version 4.2 >all.json
 run "$lilyq" plan -o definitions --policies --broker-version 4.2 --only orders.paid
-is "$(jq -c .policies "$out_file")" "$(jq -c .policies all.json)" \
-    'policies are those of the whole plan'
+is "$(jq -c .policies "$out_file")" \
+    "$(jq -c '.policies | map(select(.name | endswith(":orders.paid")))' all.json)" \
+    'policies are those of the entry'
 is "$(jq -c '[.queues[].name]' "$out_file")" '["orders.paid","orders.paid.dlq.v2"]' \
     'and queues those of the entry'
 

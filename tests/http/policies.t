@@ -40,13 +40,13 @@ peer good
 apply
 exits 5 'without a broker for the rest, it is partly applied'
 is "$(results)" '["partly","created","created","created"]' 'the policies are set'
-is "$(sed -n 's/^PUT \(.*\) HTTP.*/\1/p' requests)" \
+is "$(sed -n 's/.*PUT \(.*\) HTTP.*/\1/p' requests)" \
     '/api/policies/a%2Fb/lilyq-at-least-once%3Aa
 /api/policies/a%2Fb/lilyq-dlq%3Aa
 /api/policies/a%2Fb/lilyq-dlq-classic%3Ab' 'each once, at a path that is encoded'
 is "$(grep -ci '^content-type: application/json' requests)" 3 'as JSON'
 is "$(grep -ci '^expect:' requests)" 0 'without waiting for leave'
-is "$(awk '/^\{/ { on = 1 } on; /^\}/ { on = 0 }' requests | jq -cs '.[]')" \
+is "$(grep -o '^{.*}' requests | jq -c 'del(.name)')" \
     '{"pattern":"^a(\\.retry\\.v2\\.[0-9]+ms)?(\\.lilyq-migrate)?\\z","apply-to":"queues","priority":0,"definition":{"dead-letter-strategy":"at-least-once"}}
 {"pattern":"^a\\.dlq\\.v2(\\.lilyq-migrate)?\\z","apply-to":"queues","priority":0,"definition":{"message-ttl":86400000}}
 {"pattern":"^b\\.dlq\\.v2(\\.lilyq-migrate)?\\z","apply-to":"queues","priority":0,"definition":{"message-ttl":86400000}}' \
