@@ -131,11 +131,14 @@ def a_forgotten_key_gets_no_advice_to_delete(shop):
     managed = ENTRY.replace("orders", "mail").replace('"external"', '"framework_managed"')
     reader.write("lily.toml", ENTRY + managed)
     reader.prepare("lilyq apply")
+    deployed = shop.vhost.topology()
     reader.edit("lilyq.ini", "manage_external = yes", "")
     status, screen = reader.at_terminal("lilyq sync --yes")
     said = " ".join(screen.split())
-    assert status == 4 and "whose entry is external; set 'manage_external = yes'" in said, screen
+    assert status == 0 and "set 'manage_external = yes'" in said, screen
     assert "delete the queue" not in said, screen
+    after = shop.vhost.topology()
+    assert (after.queues, after.policies) == (deployed.queues, deployed.policies), after
 
 
 CASES = [the_hooks_for_entries_under_helm, the_hooks_for_entries_under_argo_cd,

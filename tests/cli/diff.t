@@ -344,6 +344,9 @@ What to do
     'and each change is printed, with the policy that causes it'
 is "$err" "lilyq: drift: 3 different, 5 shadowed; compared with changed.json vhost '/'
 lilyq: to review the changes: lilyq sync" 'and counted'
+changed ".policies += [$(policy safe '^billing$' '{"max-length": 1, "dead-letter-strategy": "at-least-once"}')]"
+has "$out" ': correct that key of the policy' 'a policy with at-least-once is to be corrected'
+hasnt "$out" 'exclude the queue' 'since a queue that leaves it discards what it holds'
 changed "del(.exchanges, .queues, .bindings, .policies | .[].vhost)
     | .parameters += [$(operator_policy op '^billing$' '{"expires": 60000}') | .vhost = \"shop\"]"
 exits 3 'a virtual host that only an operator policy names is that of the file'
