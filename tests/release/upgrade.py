@@ -1,0 +1,143 @@
+"""Edits the 45 entries of a broker that release 2.0.0 has deployed. Prints TAP."""
+
+import contextlib
+import itertools
+import json
+import re
+
+import pika
+
+from harness import broker, relay
+from harness.fixture import run_cases
+from harness.shop import ROOT
+
+STORED = ROOT / "tests/release/2.0.0/shared-policies"
+OWNER = ("--owner", "release-shop")
+# The entries whose buckets hold retries, under the first and the last numbered policy.
+HOLDING = ("shop-01-order-fulfilment-part-01", "shop-45-order-fulfilment-part-45")
+REMOVED = "shop-02-order-fulfilment-part-02"
+RETRIES = range(100, 110)
+
+
+def in_force(test):
+    """Return the names of all policies, and for each queue the policies that may be in force."""
+    found = broker.api("GET", f"definitions/{test.vhost.name}")
+    policies = [(re.compile(each["pattern"].replace(r"\z", r"\Z")), each)
+                for each in found["policies"]]
+    winners = {}
+    for queue in (each["name"] for each in found["queues"] if each["name"].startswith("shop-")):
+        matching = [each for pattern, each in policies if pattern.search(queue)]
+        highest = max((each["priority"] for each in matching), default=None)
+        winners[queue] = [each for each in matching if each["priority"] == highest]
+    return {each["name"] for each in found["policies"]}, winners
+
+
+def unprotected(test):
+    """Return the queues that may lack a key which each version of the file wants."""
+    def protects(queue, definition):
+        if queue.endswith(".dlq.v2"):
+            return {"delivery-limit", "message-ttl"} <= definition.keys()
+        return definition.get("dead-letter-strategy") == "at-least-once"
+
+    return {queue for queue, policies in in_force(test)[1].items()
+            if not policies or not all(protects(queue, each["definition"]) for each in policies)}
+
+
+def run(test, file, *command):
+    """Run a command, check the queues before each policy write, and return these writes."""
+    writes, exposed = [], set()
+
+    def watch(data):
+        if write := re.match(rb"(PUT|DELETE) /api/policies/\S*", data):
+            writes.append(write[0])
+            exposed.update(unprotected(test))
+
+    with relay.Relay(broker.setting("API_PORT"), relay.Watch, watch) as proxy:
+        test.lilyq.ports["API_PORT"] = proxy.port
+        test.run(file, *command, *OWNER)
+        test.lilyq.ports.clear()
+    exposed.update(unprotected(test))
+    assert not exposed, exposed
+    return writes
+
+
+def sync(test, file):
+    """Sync, and return the former policies that stay. Each must be in force for a queue."""
+    run(test, file, "sync", "--yes")
+    test.run(file, "diff", *OWNER)
+    names, winners = in_force(test)
+    assert names == {each["name"] for policies in winners.values() for each in policies}, names
+    return {name for name in names if ":" not in name}
+
+
+def hold_retries(test, name):
+    """Fill the main queue, then its bucket. Return the numbers that the broker has confirmed."""
+    confirmed = list(RETRIES)
+    with contextlib.suppress(pika.exceptions.NackError):
+        for number in itertools.count():
+            test.fill([number], "", name)
+            confirmed.append(number)
+    test.fill(RETRIES, "", f"{name}.retry.v2.1000ms")
+    return set(confirmed)
+
+
+def are_held(totals):
+    buckets = {f"{name}.retry.v2.1000ms" for name in HOLDING}
+    return all(each.get("messages") and not each["messages_ready"]
+               for each in totals if each["name"] in buckets)
+
+
+def consume(test, name, expected):
+    """Consume until all expected messages have come. At-least-once may repeat some."""
+    missing = set(expected)
+
+    def have_come():
+        missing.difference_update(test.take(name))
+        return not missing
+
+    broker.wait_until(have_come, f"'{name}' has got all its messages")
+
+
+def await_empty_queues(test):
+    def are_empty(totals):
+        for name in HOLDING:
+            test.vhost.channel.queue_purge(name)
+        return not any(each.get("messages") for each in totals)
+
+    test.vhost.await_totals(are_empty, "no copy of a retry is left")
+
+
+def takes_edits_while_retries_are_held(test):
+    file = (STORED / "lilyq.ini").read_text()
+    definitions = f"definitions/{test.vhost.name}"
+    broker.api("POST", definitions, json.loads((STORED / "state.json").read_text()))
+    test.run(file, "apply", "--no-policies")
+    confirmed = {name: hold_retries(test, name) for name in HOLDING}
+    test.vhost.await_totals(are_held, "the buckets hold their retries")
+
+    before = test.vhost.topology()
+    test.run(file, "diff", *OWNER)
+    assert not run(test, file, "apply")
+    assert test.vhost.topology() == before
+
+    file = file.replace("dlq_retention = 14d", "dlq_retention = 30d")
+    former = sync(test, file)
+    assert former == {f"lilyq-at-least-once{number}" for number in ("", "-2", "-3")}, former
+    assert {each["definition"]["message-ttl"] for queue, policies in in_force(test)[1].items()
+            for each in policies if queue.endswith(".dlq.v2")} == {30 * 86400000}
+
+    file = re.sub(rf"\[queue:{REMOVED}\][^[]*", "", file)
+    assert sync(test, file) == former
+
+    file = file.replace("retry_backoff_millis = 1000", "retry_backoff_millis = 1500")
+    run(test, file, "apply")
+    for name in HOLDING:
+        consume(test, name, confirmed[name])
+    await_empty_queues(test)
+    assert not sync(test, file)
+    names, winners = in_force(test)
+    assert len(winners) == 44 * 3 and len(names) == 44 * 2, (names, list(winners))
+
+
+if __name__ == "__main__":
+    raise SystemExit(run_cases([(takes_edits_while_retries_are_held,)]))
