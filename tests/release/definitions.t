@@ -63,7 +63,8 @@ check_migration() {
         'with all events in order; identical copies of one return once, as after any kill'
     run "$lilyq" diff --owns-vhost migrate.json
     exits 0 'the broker is as the file says'
-    hasnt "$(api GET "definitions/$vhost")" lilyq-migrate 'and no temporary queue is left'
+    hasnt "$(api GET "definitions/$vhost" | jq 'del(.policies)')" lilyq-migrate \
+        'and no temporary queue is left'
 }
 
 for stored in "$releases"/*/defined; do

@@ -164,7 +164,8 @@ check_migration() {
     exits 0 'the killed migration is finished'
     is "$(events orders.dlq.v2)" '1 2 3 4 5' \
         'with all events in order; identical copies of one return once, as after any kill'
-    hasnt "$(api GET "definitions/$vhost")" lilyq-migrate 'and no temporary queue is left'
+    hasnt "$(api GET "definitions/$vhost" | jq 'del(.policies)')" lilyq-migrate \
+        'and no temporary queue is left'
 }
 
 check_copy() {

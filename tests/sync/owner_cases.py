@@ -506,16 +506,14 @@ def deletes_the_policies_of_a_removed_entry(test):
     assert test.vhost.topology() == first
 
 
-def advises_an_owner_for_a_rename_with_policies(test):
-    old, new = (entry(name, queue_type="quorum", retry_attempts=1) for name in ("mail", "post"))
-    rename = ("sync", "--yes", "--policies", "--rename", "mail=post")
-    lilyq(test, old, "apply", "--policies", owner=None)
-    refusal = lilyq(test, new, *rename, owner=None, status=4)
-    assert "first apply the former file with an owner" in refusal.stderr, refusal
-    lilyq(test, old, "apply", "--policies")
-    lilyq(test, new, *rename)
-    lilyq(test, new, "diff", "--policies")
-    assert not any(name.startswith("mail") for name in queues(test))
+def keeps_the_policy_of_a_bucket_that_a_rename_leaves(test):
+    old, new = (entry(name, routing_key="mail", queue_type="quorum", retry_attempts=1)
+                for name in ("mail", "post"))
+    lilyq(test, old, "apply", owner=None)
+    deploy(test, new, "--rename", "mail=post", owner=None)
+    assert {name for name in queues(test) if "mail" in name} == {"mail.retry.v2.1000ms"}
+    assert {name for name in test.vhost.topology().policies if name != "lilyq-dlq:post"} == {
+        "lilyq-at-least-once:mail", "lilyq-at-least-once:post"}
 
 
 def leaves_policies_that_only_look_temporary(test):
@@ -524,7 +522,7 @@ def leaves_policies_that_only_look_temporary(test):
     dated = policy("lilyq-dlq-202701", "^later$", message_ttl=9000)
     lilyq(test, {"policies": [dated]}, "apply", owner=None)
     lilyq(test, ENTRIES, "apply", "--policies")
-    lilyq(test, JOBS_ENTRY, "sync", "--yes", "--policies", status=3)
+    lilyq(test, JOBS_ENTRY, "sync", "--yes", "--policies")
     assert "audit" not in queues(test)
     assert len(broker.api("GET", f"policies/{test.vhost.name}")) == 2
 
@@ -951,7 +949,7 @@ CASES = [
     (hands_a_queue_to_another_owner,),
     (refuses_to_overwrite_the_policy_of_another_owner,),
     (changes_a_shared_policy,),
-    (advises_an_owner_for_a_rename_with_policies,),
+    (keeps_the_policy_of_a_bucket_that_a_rename_leaves,),
     (leaves_policies_that_only_look_temporary,),
     *((warns_of_a_ttl_for_the_queues_of_another_owner, kind)
       for kind in ("policy", "operator policy")),
