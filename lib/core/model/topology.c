@@ -1,6 +1,5 @@
 #include "core/model/topology.h"
 
-#include "core/base/map.h"
 #include "core/base/text.h"
 #include "core/json/parse.h"
 #include "core/json/write.h"
@@ -254,6 +253,10 @@ const char *lq_binding_arguments_text(const struct lq_binding *binding,
 const struct lq_queue *lq_queue_named(const struct lq_topology *plan,
                                       const char *name)
 {
+    if (plan && plan->queues == plan->indexed &&
+        plan->queue_count == plan->queue_index.count) {
+        return lq_map_get(&plan->queue_index, name);
+    }
     for (size_t i = 0; plan && i < plan->queue_count; ++i) {
         if (lq_str_equal(plan->queues[i].name, name)) {
             return &plan->queues[i];

@@ -1,6 +1,7 @@
 #ifndef LQ_MODEL_TOPOLOGY_H
 #define LQ_MODEL_TOPOLOGY_H
 
+#include "core/base/map.h"
 #include "core/model/entry.h"
 
 #include <stdbool.h>
@@ -186,6 +187,9 @@ struct lq_topology {
     size_t exchange_count;
     const struct lq_queue *queues;
     size_t queue_count;
+    /* The queues of `indexed` by name; void in a copy that has other queues. */
+    struct lq_map queue_index;
+    const struct lq_queue *indexed;
     const struct lq_binding *bindings;
     size_t binding_count;
     size_t bucket_count;
@@ -342,11 +346,14 @@ const char *lq_binding_subject(const struct lq_binding *binding,
 const char *lq_binding_arguments_text(const struct lq_binding *binding,
                                       struct lq_arena *arena);
 
-/* The queue of that name, or NULL. `plan` may be NULL. */
+/*
+ * The queue of that name, or NULL. `plan` may be NULL. Takes linear time,
+ * unless the plan has just the queues of its entries.
+ */
 const struct lq_queue *lq_queue_named(const struct lq_topology *plan,
                                       const char *name);
 
-/* The queue of that name that a plan manages, or NULL. Takes linear time. */
+/* The queue of that name that a plan manages, or NULL. As slow as above. */
 const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
                                         const char *name);
 

@@ -222,7 +222,8 @@ void lq_plan_declare(struct lq_topology *plan, struct lq_diags *diags)
                                  at_field(first, LQ_NAME, arena));
         }
     }
-    plan->queues = list.queues;
+    plan->queues = plan->indexed = list.queues;
+    plan->queue_index = list.by_name;
     plan->bindings = list.bindings;
     plan->queue_count = plan->binding_count = list.count;
 }
