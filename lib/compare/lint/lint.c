@@ -63,7 +63,7 @@ static void note(struct lq_lint_guard *guard, enum lq_role role,
                  const struct lq_queue_facts *facts)
 {
     const struct lq_live_policy *const keeper =
-        lq_limits_of(facts).at_least_once
+        role != LQ_ROLE_DEAD_LETTER && lq_limits_of(facts).at_least_once
             ? lq_setting_of(facts, "x-dead-letter-strategy").policy
             : NULL;
 

@@ -120,13 +120,15 @@ const char *lq_lint_unsupported(const struct lq_live *live,
                                 enum lq_target target)
 {
     struct lq_live_policy scope = *policy;
+
+    scope.definition.count = 0;
+    if (lq_policy_applies(live, &scope, target) != LQ_MATCH_YES) {
+        return NULL;
+    }
     const char *keys = lq_unsupported_keys(
         policy, target, lq_version_of(live->version), live->arena);
 
-    scope.definition.count = 0;
-    return *keys && lq_policy_applies(live, &scope, target) == LQ_MATCH_YES
-               ? lq_next_part(&keys, ",", live->arena)
-               : NULL;
+    return *keys ? lq_next_part(&keys, ",", live->arena) : NULL;
 }
 
 /* A policy that some type of queue may ignore. */
