@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import re
 import shlex
 import subprocess
@@ -44,11 +45,19 @@ def declare(method: str, topology: str, vhost: str, port: int | None = None) -> 
         DEFINITIONS: f"{node.managed(vhost)} {topology}.json"}[method])
 
 
+def is_turn_of_release() -> bool:
+    """Whether the last release runs the current job. Its policies may differ from this build's."""
+    return os.environ["LILYQ"] == os.environ.get("RELEASED")
+
+
 def declare_new(method: str, topology: str, vhost: str) -> Sample:
     """Do so in an empty vhost, which must then have every object."""
     sample = declare(method, topology, vhost)
     found = broker.api("GET", f"definitions/{vhost}")
     for kind, items in json.loads(Path(f"{topology}.json").read_text()).items():
+        if kind == "policies" and is_turn_of_release():
+            assert found[kind], "the last release set no policy"
+            continue
         assert len(found[kind]) == len(items), f"{method} declared {len(found[kind])} {kind}"
     return sample
 
@@ -126,6 +135,13 @@ def quorum(bench: Bench) -> None:
     def policies(vhost: str) -> list[dict]:
         return sorted(broker.api("GET", f"policies/{vhost}"), key=lambda each: each["name"])
 
+    def repeat(method: str) -> Sample:
+        """Declare again. The last release has its own vhost, which it fills first."""
+        if is_turn_of_release() and not released:
+            released.append(stack.enter_context(broker.Vhost("bench")).name)
+            declare_new(API, topology, released[0])
+        return declare(method, topology, released[0] if is_turn_of_release() else vhost)
+
     version = f"--broker-version {broker.setting('VERSION')}"  # which apply asks the broker for
     for topology, count, rounds, new in (
             ("small", 1, size(7), partial(declare_in_new_vhost, topology="small")),
@@ -138,8 +154,7 @@ def quorum(bench: Bench) -> None:
         with node.discarding() as stack:
             vhost = stack.enter_context(broker.Vhost("bench")).name
             declare_new(API, topology, vhost)
-            applied = policies(vhost)
-            repeat = partial(declare, topology=topology, vhost=vhost)
+            applied, released = policies(vhost), []
             bench.ratio(*bench.measure(size(5), *jobs_for(f"{name}, again", repeat, API, IMPORT)))
             declare(IMPORT, topology, vhost)
             assert applied and policies(vhost) == applied, "the import sets other policies"
