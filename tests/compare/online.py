@@ -217,7 +217,7 @@ def sync_entries(_):
         copies.publish(old.name)
         yield from copies.read("sync API new.ini", *each(["sync -n -o json API"], [
             "", "--policies", "--against old.ini", "--only orders", "--only typo"], ["new.ini"]))
-        yield from copies.change("sync --yes --only mail API new.ini")
+        yield from copies.change("sync --yes --only mail --no-policies API new.ini")
         yield from copies.reviewed_sync("--policies --against old.ini -o json API new.ini")
         yield from copies.read("sync -n -o json --policies API new.ini")
 
