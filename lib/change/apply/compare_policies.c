@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/model/violations.h"
 #include "core/policy/during.h"
+#include "core/policy/unprotected.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 
@@ -128,6 +129,41 @@ static void warn_of_retentions(const struct lq_policy_job *job,
     }
 }
 
+/*
+ * A run with '--only' sets the policies of no other entry, so a policy of the
+ * files must not take that entry's settings.
+ */
+static void check_other_entries(struct lq_policy_job *job,
+                                const struct lq_topology *plan,
+                                const struct lq_live *live,
+                                const struct lq_live *future)
+{
+    struct lq_arena *const arena = job->diags->arena;
+    size_t written = 0;
+
+    while (written < plan->policy_count &&
+           job->steps[written].need == LQ_POLICY_KEEP) {
+        ++written;
+    }
+    if (written == plan->policy_count) {
+        return;
+    }
+    /* the whole plan has the chosen queues first */
+    const char *const queue = lq_find_newly_unprotected(
+        lq_v2_part(lq_whole(plan)), lq_v2_part(plan)->queue_count, live, future,
+        arena);
+
+    if (queue) {
+        lq_policy_job_refuse(
+            job, written,
+            lq_format(arena,
+                      "the chosen policies would take lilyq's settings from "
+                      "queue '%s', whose entry is not chosen",
+                      lq_shown(arena, queue)),
+            "choose that entry too, or leave out '--only'");
+    }
+}
+
 enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_topology *plan,
                                      const struct lq_policy_wants *wants,
@@ -199,6 +235,9 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         judge(job, i, lq_map_get(&index, list[i].name), live, &refused,
               ends || (wants && !wants->keeps_defined) || job->is_sync);
         check_name(job, i);
+    }
+    if (wants && plan->only) {
+        check_other_entries(job, plan, live, &future);
     }
     return lq_arena_status(arena, LQ_OK);
 }

@@ -1,6 +1,6 @@
 /*
- * 1. lilyq's own policies come first, and make one state. Then come the
- *    policies that match nothing yet.
+ * 1. lilyq's own policies come first, and make one state, unless they repeat a
+ *    route. Then come the policies that match nothing yet.
  * 2. Each other write is tried in turn. From every object that it changes, the
  *    messages are followed along their final routes. What is missing on the way
  *    joins the batch of declarations before the write.
@@ -128,6 +128,18 @@ static bool attempt_all(struct lq_ordering *ordering)
     return ordering->made > made;
 }
 
+/* Whether a policy is lilyq's own, and gives no DLQ a dead-letter exchange. */
+static bool needs_no_route(const struct lq_policy *policy)
+{
+    if (policy->kind == LQ_POLICY_DLQ ||
+        policy->kind == LQ_POLICY_DLQ_CLASSIC) {
+        return !lq_argument_find(policy->keys, policy->key_count,
+                                 "dead-letter-exchange");
+    }
+    /* the other queues of an entry have their route as arguments */
+    return policy->kind != LQ_POLICY_DEFINED;
+}
+
 /* Step 1. Whether a later write concerns an object that exists. */
 static bool order_early_writes(struct lq_ordering *ordering)
 {
@@ -139,7 +151,7 @@ static bool order_early_writes(struct lq_ordering *ordering)
 
         write->set_in = write->replaced_in = LQ_FINAL_STATE;
         write->awaited.count = 0;
-        if (write->wanted->kind != LQ_POLICY_DEFINED) {
+        if (needs_no_route(write->wanted)) {
             write->set_in = write->replaced_in = 1;
             append(ordering, write);
         }

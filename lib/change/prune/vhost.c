@@ -15,6 +15,7 @@
 #include "core/policy/during.h"
 #include "core/policy/pcre.h"
 #include "core/policy/unneeded.h"
+#include "core/policy/unprotected.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 #include "messages/transfer/depth.h"
@@ -214,6 +215,44 @@ enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
 }
 
 /*
+ * Refuses to delete a policy that gives the entries their settings. A sync has
+ * set lilyq's policies before, but a prune sets none.
+ */
+static enum lq_status check_entries(struct lq_session *session,
+                                    const struct lq_prune_case *about,
+                                    const struct lq_steps *steps)
+{
+    struct lq_arena *const arena = session->diags->arena;
+    struct lq_map deleted = {.arena = arena};
+
+    for (size_t i = 0; i < steps->items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(steps, i);
+
+        if (step->kind == LQ_STEP_DELETE_POLICY &&
+            !lq_name_is_own_policy(step->name) &&
+            !lq_name_is_interim_policy(step->name)) {
+            lq_map_keep(&deleted, step->name, step);
+        }
+    }
+    if (!about->policies || deleted.count == 0) {
+        return lq_arena_status(arena, LQ_OK);
+    }
+    const struct lq_live after =
+        lq_live_without_policies(about->live, &deleted, arena);
+    const char *const queue = lq_find_newly_unprotected(
+        lq_v2_part(lq_whole(about->plan)), 0, about->live, &after, arena);
+
+    return queue
+               ? lq_session_refuse(
+                     session,
+                     "queue '%s' has lilyq's settings only from a policy that "
+                     "would be deleted: 'lilyq sync' without '--only' first "
+                     "sets lilyq's own policies",
+                     queue)
+               : lq_arena_status(arena, LQ_OK);
+}
+
+/*
  * Plans without warnings, and reads the plan's queues whose messages keep a
  * binding, as far as lq_waiting_read() does, until no reading tells more.
  */
@@ -349,6 +388,7 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
         status = lq_check_exchange_deletions(session, out);
     }
     status = status == LQ_OK ? lq_prune_guard_links(session, out) : status;
+    status = status == LQ_OK ? check_entries(session, about, out) : status;
     for (size_t i = 0; status == LQ_OK && i < out->items.count; ++i) {
         if (lq_step_at(out, i)->kind == LQ_STEP_DELETE_POLICY) {
             status = lq_policy_require_tag(session->client, "delete");

@@ -1,9 +1,46 @@
 #include "core/policy/unprotected.h"
 
 #include "core/base/text.h"
+#include "core/model/arguments.h"
+#include "core/policy/meeting.h"
 #include "core/policy/own_policies.h"
-#include "core/policy/settings.h"
-#include "core/policy/transition.h"
+#include "core/policy/risk.h"
+
+/* Warns once if the entry policy of a queue repeats a value that has changed.
+ */
+static void warn_outdated(const struct lq_topology *entries,
+                          const struct lq_policies *policies,
+                          struct lq_diags *diags)
+{
+    for (size_t i = 0; i < entries->queue_count; ++i) {
+        const struct lq_queue *const queue = &entries->queues[i];
+        const struct lq_queue_facts facts =
+            lq_facts_of_planned(queue, policies);
+        const struct lq_live_policy *const policy =
+            facts.in_force.policy.policy;
+        const char *const own_keys = queue->role == LQ_ROLE_DEAD_LETTER
+                                         ? "delivery-limit, message-ttl"
+                                         : "dead-letter-strategy";
+
+        if (!policy || !lq_policy_name_read(policy->name).entry) {
+            continue;
+        }
+        for (size_t k = 0; k < policy->definition.count; ++k) {
+            const char *const key = policy->definition.items[k].key;
+
+            if (!lq_is_listed(own_keys, key) &&
+                lq_policy_origin(policies, facts.target, queue->name, policy,
+                                 key) == policy) {
+                lq_warning(diags, NULL,
+                           "policies such as '%s' keep a former %s in force, "
+                           "and this run leaves them out: update them with "
+                           "'lilyq apply --policies'",
+                           policy->name, key);
+                return;
+            }
+        }
+    }
+}
 
 void lq_warn_unprotected(const struct lq_topology *plan,
                          const struct lq_live *live, struct lq_diags *diags)
@@ -21,6 +58,7 @@ void lq_warn_unprotected(const struct lq_topology *plan,
         future = lq_live_with_policies(live, plan->policies, plan->policy_count,
                                        arena);
         lq_arena_note(arena, lq_policies_init(&policies, &future, arena));
+        warn_outdated(entries, &policies, diags);
     }
     for (size_t i = 0; i < entries->queue_count && !arena->failed; ++i) {
         const struct lq_queue *const queue = &entries->queues[i];
@@ -44,4 +82,42 @@ void lq_warn_unprotected(const struct lq_topology *plan,
             return;
         }
     }
+}
+
+const char *lq_find_newly_unprotected(const struct lq_topology *entries,
+                                      size_t first,
+                                      const struct lq_live *before,
+                                      const struct lq_live *after,
+                                      struct lq_arena *arena)
+{
+    struct lq_policies now;
+    struct lq_policies then;
+
+    if (lq_policies_init(&now, before, arena) != LQ_OK ||
+        lq_policies_init(&then, after, arena) != LQ_OK) {
+        return NULL;
+    }
+    for (size_t i = first; i < entries->queue_count; ++i) {
+        const struct lq_queue *const planned = &entries->queues[i];
+        const struct lq_live_queue *const queue =
+            lq_live_queue(before, planned->name);
+
+        if (!queue || planned->ownership == LQ_EXTERNAL) {
+            continue;
+        }
+        const unsigned harm = planned->role == LQ_ROLE_DEAD_LETTER
+                                  ? LQ_RISK_DELIVERIES
+                                  : LQ_RISK_HELD;
+        const struct lq_queue_facts was = lq_facts_of_live(queue, &now);
+        struct lq_queue_facts will = lq_facts_of_live(queue, &then);
+        struct lq_winners winners =
+            lq_winners_of(&then, will.target, queue->name, arena);
+
+        while (lq_winners_next(&winners, &will.in_force)) {
+            if (lq_risks_of(&was, &will) & harm) {
+                return queue->name;
+            }
+        }
+    }
+    return NULL;
 }
