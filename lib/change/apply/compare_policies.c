@@ -116,15 +116,13 @@ static void warn_of_retentions(const struct lq_policy_job *job,
 {
     for (size_t i = 0; !job->deletes_unplanned && i < own->retentions.count;
          ++i) {
-        const struct lq_former_retention *const at =
-            lq_array_at(&own->retentions, i);
+        const char *const name = lq_array_pointer(&own->retentions, i);
 
-        if (!at->serves_others &&
-            !lq_owner_lists(live, plan->owner, LQ_LINE_POLICY, at->policy)) {
+        if (!lq_owner_lists(live, plan->owner, LQ_LINE_POLICY, name)) {
             lq_warning(job->diags, NULL,
                        "policy '%s' is no longer wanted, but stays in force "
                        "until you delete it",
-                       at->policy);
+                       name);
         }
     }
 }

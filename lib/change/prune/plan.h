@@ -47,6 +47,7 @@ struct lq_prune_case {
        NULL: none waits. It needs `original`. */
     struct lq_steps *postponed;
     const struct lilyq_policy_options *policies; /* of entries; or NULL */
+    bool deletes_own_policies; /* those of policy/unneeded.h */
     /* Set of the lq_route_id() of the bindings that the run creates. */
     struct lq_map moved;
     /* With `owns_vhost`, what is unexpected beside entries goes too, but for

@@ -208,7 +208,7 @@ enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
                          live->arena);
         }
     }
-    if (status == LQ_OK && about->policies) {
+    if (status == LQ_OK && about->deletes_own_policies) {
         delete_unneeded(about, &after, steps);
     }
     return status;
@@ -234,7 +234,7 @@ static enum lq_status check_entries(struct lq_session *session,
             lq_map_keep(&deleted, step->name, step);
         }
     }
-    if (!about->policies || deleted.count == 0) {
+    if (!about->deletes_own_policies || deleted.count == 0) {
         return lq_arena_status(arena, LQ_OK);
     }
     const struct lq_live after =

@@ -9,6 +9,7 @@
 #include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/model/removal.h"
+#include "plan/entries/deployment.h"
 
 #include <string.h>
 
@@ -401,6 +402,11 @@ prune_case(struct lilyq *run, const struct lilyq_steps_options *options,
 
     return (struct lq_prune_case){
         .prunes_entries = prunes_entries,
+        .deletes_own_policies =
+            run->migrate_policies ||
+            (!run->wanted.definitions.skip_policies && run->wanted.config &&
+             lq_allows_policies(
+                 lq_config_section(run->wanted.config, LQ_BROKER_KEY_policies))),
         .accepting = prunes_entries && lq_session_plan(run)
                          ? lq_accepting_entries(&run->wanted, &run->arena)
                          : (struct lq_map){0},

@@ -665,11 +665,16 @@ static bool may_prune(const struct lq_steps_run *run)
     const struct lq_steps *const steps = &run->plan.steps;
     bool may = run->drift->diff.counts[LILYQ_UNEXPECTED] > 0 ||
                run->plan.against || run->prune->only || run->prune->retire;
+    bool has_own_policy = false;
 
     /* former keys leave the list once their queue is counted empty */
     for (const struct lq_vhost *at = &run->wanted.first; at; at = at->next) {
         may |= lq_owner_lists_keys(lq_run_reading(run, at), run->wanted.owner);
-        may = may || (run->owner.policies && has_unneeded_policy(run, at));
+        if (run->prune->deletes_own_policies &&
+            lq_has_own_policy(lq_run_reading(run, at))) {
+            has_own_policy = true;
+            may = may || has_unneeded_policy(run, at);
+        }
     }
     for (size_t i = 0; i < run->drift->diff.findings.count; ++i) {
         may |= lq_diff_at(&run->drift->diff, i)->is_listed;
@@ -678,7 +683,7 @@ static bool may_prune(const struct lq_steps_run *run)
         const struct lq_step *const step = lq_step_at(steps, i);
 
         may |= step->change || lq_step_renames(step) ||
-               (step->replaced && run->owner.policies);
+               (step->replaced && has_own_policy);
     }
     return may;
 }

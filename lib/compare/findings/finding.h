@@ -182,7 +182,6 @@ struct lq_finding {
     size_t queue_count;   /* how many queues this concerns */
     const char *accepted; /* the reason for which a comment accepts it; NULL:
                              it counts */
-    bool serves_others; /* an orphaned policy is in force for others' queues */
     bool removes;   /* shadowed: the broker then deletes the queue, or messages
                        that the plan keeps */
     bool reweights; /* a consistent-hash exchange has, or is to have, another

@@ -8,7 +8,8 @@
 #include "core/model/own.h"
 #include "core/model/removal.h"
 #include "core/policy/during.h"
-#include "core/policy/own_policies.h"
+#include "core/policy/own_names.h"
+#include "core/policy/pcre.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 
@@ -230,6 +231,37 @@ static void find_exchanges_and_queues(struct listed_search *search)
     }
 }
 
+/* Whether a policy of lilyq's matches a queue that the run will leave alone. */
+static bool serves_others(const struct listed_search *search,
+                          const struct lq_live_policy *policy)
+{
+    const struct lq_topology *const plan = search->plan;
+    const struct lq_live *const live = search->live;
+
+    if (!lq_name_is_own_policy(policy->name)) {
+        return false;
+    }
+    struct lq_regex *const pattern =
+        lq_regex_compile(policy->pattern, search->arena);
+
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const char *const queue = lq_live_queue_at(live, i)->name;
+
+        if (lq_regex_match(pattern, queue) == LQ_MATCH_NO) {
+            continue;
+        }
+        const char *const line =
+            lq_line_of(LQ_LINE_QUEUE, queue, search->arena);
+
+        if (!lq_owner_lists(live, plan->owner, LQ_LINE_QUEUE, queue) ||
+            lq_other_owner(live, plan->owner, line) ||
+            lq_queue_removal(plan, LQ_FORGET, live->vhost, queue)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* No plan has the policies of entries: only a finding says that one has left.
  */
 static void find_policies(struct listed_search *search,
@@ -242,7 +274,7 @@ static void find_policies(struct listed_search *search,
     for (size_t i = 0; i < diff->findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(diff, i);
 
-        if (at->code == LQ_OWN_POLICY_ORPHANED && !at->serves_others) {
+        if (at->code == LQ_OWN_POLICY_ORPHANED) {
             lq_map_keep(&orphaned, at->name, at);
         }
     }
@@ -254,7 +286,9 @@ static void find_policies(struct listed_search *search,
                                    lq_has_prefix(name, LQ_OWN_POLICY_PREFIX);
 
         if (lq_map_get(&search->left, line) &&
-            (!may_be_wanted || lq_map_get(&orphaned, name))) {
+            (!may_be_wanted || lq_map_get(&orphaned, name)) &&
+            (may_be_wanted ||
+             !serves_others(search, lq_live_policy_at(policies, i)))) {
             add_left(search,
                      (struct lq_finding){.code = LQ_POLICY_ORPHANED,
                                          .resource = LQ_POLICY,

@@ -169,11 +169,7 @@ void lq_diff_own_policies(const struct lq_own_policies *own,
         }
     }
     for (size_t i = 0; i < own->retentions.count; ++i) {
-        const struct lq_former_retention *const at =
-            lq_array_at(&own->retentions, i);
-
-        begin(&checker, at->policy);
-        checker.differ.about.serves_others = at->serves_others;
+        begin(&checker, lq_array_pointer(&own->retentions, i));
         lq_differ_add(&checker.differ, LQ_OWN_POLICY_ORPHANED);
     }
 }

@@ -61,8 +61,7 @@ static unsigned kind_of(const struct lq_finding *finding, bool has_earlier)
         return LQ_MAY_BE_ANYBODYS | (LQ_IS_UNDEFINED & if_deletable);
     }
     if (lq_finding_is_stray(finding)) {
-        return finding->serves_others ||
-                       lq_finding_mender(finding) == LILYQ_MENDS_PRUNE
+        return lq_finding_mender(finding) == LILYQ_MENDS_PRUNE
                    ? LQ_IS_STRAY | LQ_MAY_BE_ANYBODYS
                    : LQ_IS_STRAY;
     }

@@ -23,7 +23,7 @@ struct planner {
     struct lq_policies foreign; /* those that stay, and are not lilyq's */
     struct lq_array list;       /* struct lq_policy */
     struct lq_array bases;      /* struct lq_policy_basis */
-    struct lq_array retentions; /* struct lq_former_retention */
+    struct lq_array retentions; /* const char * */
     struct lq_map retention_names;
     struct lq_map serving; /* of lq_policies_of_others(); built on first use */
 };
@@ -544,47 +544,114 @@ static void plan_at_least_once(struct planner *planner,
     }
 }
 
-/* Notes lilyq's policies for a DLQ that needs none. */
-static void note_retentions(struct planner *planner, const struct draft *draft,
-                            const struct lq_queue *queue)
+/* Lists the names of lilyq's policies that match a DLQ, and that no file has.
+ */
+static struct lq_array own_policies_of(const struct planner *planner,
+                                       enum lq_target target, const char *queue)
 {
-    struct lq_arena *const arena = planner->arena;
     const struct lq_array matching = lq_policies_matching(
-        &planner->all.policies, draft->target, queue->name, arena);
-    bool stays = false;
+        &planner->all.policies, target, queue, planner->arena);
+    struct lq_array names = {.item_size = sizeof(const char *)};
 
-    /* from the least priority: a deletion must not uncover an older retention
-     */
-    for (size_t i = matching.count; i > 0; --i) {
-        const char *const name = lq_live_policy_at(&matching, i - 1)->name;
+    for (size_t i = 0; i < matching.count; ++i) {
+        const char *const name = lq_live_policy_at(&matching, i)->name;
 
-        if (!lq_name_is_own_policy(name) ||
-            lq_map_get(&planner->defined, name)) {
+        if (lq_name_is_own_policy(name) &&
+            !lq_map_get(&planner->defined, name)) {
+            lq_array_add(&names, &name, planner->arena);
+        }
+    }
+    return names;
+}
+
+/* Whether a former policy among these must stay for a queue outside the plan.
+ */
+static bool has_shared(struct planner *planner, const struct lq_array *names)
+{
+    for (size_t i = 0; i < names->count; ++i) {
+        const char *const name = lq_array_pointer(names, i);
+
+        if (!lq_name_is_former_policy(name)) {
             continue;
         }
         if (!planner->serving.arena) {
-            planner->serving =
-                lq_policies_of_others(planner->plan, planner->live, arena);
+            planner->serving = lq_policies_of_others(
+                planner->plan, &planner->all, planner->arena);
         }
-        stays |= lq_map_get(&planner->serving, name) != NULL;
-        if (lq_map_keep(&planner->retention_names, name, queue) == queue) {
-            lq_array_add(&planner->retentions,
-                         &(struct lq_former_retention){name, stays}, arena);
+        if (lq_map_get(&planner->serving, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Notes each of these policies once, as a retention that must go. */
+static void note_retentions(struct planner *planner,
+                            const struct lq_array *names)
+{
+    for (size_t i = 0; i < names->count; ++i) {
+        const char *const name = lq_array_pointer(names, i);
+
+        if (!lq_map_get(&planner->retention_names, name)) {
+            lq_map_keep(&planner->retention_names, name, name);
+            lq_array_add(&planner->retentions, &name, planner->arena);
         }
     }
 }
 
+/*
+ * Adds the policy for a DLQ, if it needs one. Without keys, it needs one only
+ * to outrank a retention that must stay for other queues.
+ */
 static void plan_dlq(struct planner *planner, const struct lq_queue *queue)
 {
+    /* a definition must not be empty, and the DLQ has this as an argument */
+    static const struct lq_argument overflow = {"overflow", LQ_LONGSTR,
+                                                "reject-publish", 0};
     struct draft draft =
         begin(planner,
               lq_queue_is_quorum(queue) ? LQ_POLICY_DLQ : LQ_POLICY_DLQ_CLASSIC,
               queue);
 
     if (draft.keys.count == 0) {
-        note_retentions(planner, &draft, queue);
-    } else if (complete(planner, &draft, queue, queue, 1)) {
+        const struct lq_array names =
+            own_policies_of(planner, draft.target, queue->name);
+        const bool has_no_retention =
+            draft.present &&
+            !lq_live_argument(&draft.present->definition, "message-ttl");
+
+        if (!has_no_retention && !has_shared(planner, &names)) {
+            note_retentions(planner, &names);
+            return;
+        }
+        lq_array_add(&draft.keys, &overflow, planner->arena);
+    }
+    if (complete(planner, &draft, queue, queue, 1)) {
         add(planner, &draft);
+    }
+}
+
+/* Notes the retention of each classic DLQ that has moved to a definitions file.
+ */
+static void check_defined_queues(struct planner *planner)
+{
+    const struct lq_topology *const plan = planner->plan;
+
+    for (size_t i = 0; planner->all.policies.count > 0 && i < plan->queue_count;
+         ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+
+        if (queue->logical || queue->ownership == LQ_EXTERNAL ||
+            lq_target_on(planner->live, queue) != LQ_TARGET_CLASSIC) {
+            continue;
+        }
+        const struct lq_array names =
+            own_policies_of(planner, LQ_TARGET_CLASSIC, queue->name);
+
+        if (names.count == 1 &&
+            lq_policy_name_read(lq_array_pointer(&names, 0)).entry) {
+            note_retentions(planner, &names);
+        }
     }
 }
 
@@ -618,8 +685,10 @@ static bool is_leaving(const struct planner *planner, const char *name)
         lq_other_owner(live, files->owner, line)) {
         return false;
     }
-    if ((planner->wants->deletes_unplanned && lq_has_definitions(files)) ||
-        was_defined(planner, name)) {
+    const bool is_claimed =
+        planner->wants->deletes_unplanned && lq_has_definitions(files);
+
+    if (!planner->plan->only && (is_claimed || was_defined(planner, name))) {
         return true;
     }
     const struct lq_owner_list *const list = lq_list_of_plan(files, live);
@@ -686,8 +755,7 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                               .defined.arena = arena,
                               .list.item_size = sizeof(struct lq_policy),
                               .bases.item_size = sizeof(struct lq_policy_basis),
-                              .retentions.item_size =
-                                  sizeof(struct lq_former_retention),
+                              .retentions.item_size = sizeof(const char *),
                               .retention_names.arena = arena};
 
     for (size_t i = 0; i < files->policy_count; ++i) {
@@ -708,6 +776,7 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
             plan_at_least_once(&planner, queue, 1 + count_buckets(entries, i));
         }
     }
+    check_defined_queues(&planner);
     *out = (struct lq_own_policies){planner.list.items, planner.list.count,
                                     planner.bases.items, planner.retentions};
     return lq_arena_status(arena, LQ_OK);

@@ -24,18 +24,13 @@ struct lq_policy_basis {
     const char *queue;
 };
 
-/* A policy of lilyq's that gives a DLQ a retention, while the files have none.
- */
-struct lq_former_retention {
-    const char *policy;
-    bool serves_others; /* so it must stay */
-};
-
 struct lq_own_policies {
     const struct lq_policy *list; /* in the order in which to set them */
     size_t count;
     const struct lq_policy_basis *bases; /* one for each of `list` */
-    struct lq_array retentions;          /* struct lq_former_retention */
+    /* const char *: lilyq's policies that give a DLQ a retention, while the
+       files have none. No other queue needs them. */
+    struct lq_array retentions;
 };
 
 /* How to make the policies; 0 and NULL mean the default. */

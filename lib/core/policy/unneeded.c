@@ -7,6 +7,17 @@
 #include "core/policy/own_names.h"
 #include "core/state/owners.h"
 
+bool lq_has_own_policy(const struct lq_live *live)
+{
+    for (size_t i = 0; i < live->policies.count; ++i) {
+        if (lq_name_is_own_policy(
+                lq_live_policy_at(&live->policies, i)->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether another of the tied `winners` does the job of a former policy. */
 static bool has_successor(const struct lq_live_policy *former,
                           const struct lq_array *winners)
@@ -156,16 +167,13 @@ struct lq_array lq_unneeded_policies(const struct lq_topology *plan,
 }
 
 struct lq_map lq_policies_of_others(const struct lq_topology *plan,
-                                    const struct lq_live *live,
+                                    const struct lq_policies *policies,
                                     struct lq_arena *arena)
 {
+    const struct lq_live *const live = policies->live;
     struct lq_map managed = {.arena = arena};
     struct lq_map names = {.arena = arena};
-    struct lq_policies policies;
 
-    if (lq_policies_init(&policies, live, arena) != LQ_OK) {
-        return names;
-    }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         if (plan->queues[i].ownership != LQ_EXTERNAL) {
             lq_map_keep(&managed, plan->queues[i].name, plan);
@@ -178,7 +186,7 @@ struct lq_map lq_policies_of_others(const struct lq_topology *plan,
             continue;
         }
         const struct lq_array winners =
-            lq_policies_possible(&policies, false, queue, arena);
+            lq_policies_possible(policies, false, queue, arena);
 
         for (size_t k = 0; k < winners.count; ++k) {
             const struct lq_live_policy *const at =

@@ -2,7 +2,10 @@
 #ifndef LQ_POLICY_UNNEEDED_H
 #define LQ_POLICY_UNNEEDED_H
 
-#include "core/state/live.h"
+#include "core/policy/in_force.h"
+
+/* Whether a broker has an entry policy or a former policy. */
+bool lq_has_own_policy(const struct lq_live *live);
 
 /*
  * The names of lilyq's policies that a run with `plan` may delete once it has
@@ -22,7 +25,7 @@ struct lq_array lq_unneeded_policies(const struct lq_topology *plan,
  * `plan` does not manage. A lack of memory is noted in `arena`.
  */
 struct lq_map lq_policies_of_others(const struct lq_topology *plan,
-                                    const struct lq_live *live,
+                                    const struct lq_policies *policies,
                                     struct lq_arena *arena);
 
 #endif
