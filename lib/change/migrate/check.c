@@ -9,7 +9,8 @@
 #include "compare/findings/unfinished.h"
 #include "core/base/text.h"
 #include "core/model/violations.h"
-#include "core/policy/own_policies.h"
+#include "core/policy/meeting.h"
+#include "core/policy/own_names.h"
 #include "core/policy/replaceable.h"
 #include "core/policy/risk.h"
 #include "messages/transfer/rescue_mark.h"
@@ -120,8 +121,11 @@ static void check_retention(const struct checker *checker,
                             const struct lq_replaced *item,
                             const struct lq_queue_facts *after)
 {
-    const struct lq_setting ttl = lq_setting_of(after, "x-message-ttl");
+    struct lq_setting ttl = lq_setting_of(after, "x-message-ttl");
 
+    ttl.policy = lq_policy_origin(checker->query->after, after->target,
+                                  after->planned->name, ttl.policy,
+                                  "message-ttl");
     if (ttl.policy && (uint64_t)ttl.number < LQ_HARMLESS_MILLIS &&
         (uint64_t)ttl.number < item->former.ttl_millis &&
         !lq_setting_of(after, "x-dead-letter-exchange").text) {

@@ -29,12 +29,18 @@ static void warn_of_policy(const struct lq_queue_facts *before,
 {
     const char *keys = "";
 
-    if (!policy || lq_has_prefix(policy->name, LQ_OWN_POLICY_PREFIX)) {
+    if (!policy) {
         return;
     }
+    const bool is_own = lq_is_own_policy(policy);
+
     for (size_t i = 0; i < policy->definition.count; ++i) {
         const struct lq_live_argument *const key = &policy->definition.items[i];
 
+        if (is_own && (!after->planned->logical ||
+                       lq_is_own_key(after->planned->role, key->key))) {
+            continue;
+        }
         if (lapses(before, after, policy,
                    lq_format(diags->arena, "x-%s", key->key))) {
             keys = lq_format(diags->arena, "%s%s%s = %s", keys,

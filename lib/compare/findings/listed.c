@@ -238,7 +238,7 @@ static bool serves_others(const struct listed_search *search,
     const struct lq_topology *const plan = search->plan;
     const struct lq_live *const live = search->live;
 
-    if (!lq_name_is_own_policy(policy->name)) {
+    if (!lq_is_own_policy(policy)) {
         return false;
     }
     struct lq_regex *const pattern =

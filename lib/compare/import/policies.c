@@ -69,7 +69,7 @@ static bool note_priority(struct evidence *evidence, enum lq_target target,
     for (size_t i = 0; i < matching.count; ++i) {
         const struct lq_live_policy *const at = lq_array_pointer(&matching, i);
 
-        if (lq_name_is_own_policy(at->name)) {
+        if (lq_is_own_policy(at)) {
             outranks_own |= at->priority + 1 == own->priority;
             continue;
         }
@@ -118,7 +118,7 @@ static void note_queue(struct evidence *evidence, const char *entry,
     const struct lq_live_policy *const policy =
         lq_policies_find(policies, target, queue).policy.policy;
     const bool is_dlq = lq_str_equal(suffix, LQ_DEAD_LETTER_QUEUE_SUFFIX);
-    const bool is_own = policy && lq_name_is_own_policy(policy->name);
+    const bool is_own = policy && lq_is_own_policy(policy);
     const bool repeats =
         is_own && note_priority(evidence, target, queue, policy);
 

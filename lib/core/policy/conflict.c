@@ -68,7 +68,7 @@ static const char *judge_queue(struct judge *judge,
     }
     met.kind = LQ_POLICY_DISPLACED;
     met.other = facts.in_force.policy.policy;
-    if (!met.other || lq_name_is_own_policy(met.other->name) ||
+    if (!met.other || lq_is_own_policy(met.other) ||
         lq_name_is_interim_policy(met.other->name)) {
         return NULL;
     }

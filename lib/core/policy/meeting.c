@@ -134,8 +134,7 @@ lq_policy_origin(const struct lq_policies *policies, enum lq_target target,
     for (size_t i = 0; i < matching.count; ++i) {
         const struct lq_live_policy *const at = lq_array_pointer(&matching, i);
 
-        if (!lq_name_is_own_policy(at->name) &&
-            lq_policy_has_value(at, value)) {
+        if (!lq_is_own_policy(at) && lq_policy_has_value(at, value)) {
             return at;
         }
     }

@@ -95,6 +95,24 @@ bool lq_name_is_own_policy(const char *name)
     return lq_policy_name_read(name).kind != LQ_POLICY_DEFINED;
 }
 
+bool lq_is_own_policy(const struct lq_live_policy *policy)
+{
+    const struct lq_policy_name name = lq_policy_name_read(policy->name);
+    const char *const pattern = policy->pattern;
+    size_t length = 0;
+
+    if (name.kind == LQ_POLICY_DEFINED || name.entry) {
+        return name.entry != NULL;
+    }
+    /* the pattern of a policy that has lost its last queue */
+    if (lq_str_equal(pattern, "(?!)")) {
+        return true;
+    }
+    return lq_has_prefix(pattern, "^(") &&
+           (lq_name_ends(pattern, ")\\z", &length) ||
+            lq_name_ends(pattern, ")$", &length));
+}
+
 bool lq_name_is_former_policy(const char *name)
 {
     const struct lq_policy_name read = lq_policy_name_read(name);

@@ -8,7 +8,7 @@
 #define LQ_POLICY_OWN_NAMES_H
 
 #include "core/model/names.h"
-#include "core/model/topology.h"
+#include "core/state/live.h"
 
 /* What the name of each begins with. */
 #define LQ_OWN_POLICY_PREFIX "lilyq-"
@@ -39,6 +39,12 @@ struct lq_policy_name lq_policy_name_read(const char *name);
 
 /* Whether a name is that of an entry policy or a former policy. */
 bool lq_name_is_own_policy(const char *name);
+
+/*
+ * Whether lilyq has made a policy. A former policy must also list whole names,
+ * since somebody may have given such a name to a policy of their own.
+ */
+bool lq_is_own_policy(const struct lq_live_policy *policy);
 
 /* Whether a name is that of a former policy. */
 bool lq_name_is_former_policy(const char *name);

@@ -82,6 +82,9 @@ enum lq_status lq_own_policies_build(const struct lq_topology *plan,
  */
 struct lq_version lq_own_policy_version(const char *known);
 
+/* Whether lilyq sets a policy key itself for the queues of that role. */
+bool lq_is_own_key(enum lq_role role, const char *key);
+
 /* Whether the topology has a quorum DLQ that lilyq manages. */
 bool lq_has_quorum_dlq(const struct lq_topology *topology);
 

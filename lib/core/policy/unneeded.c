@@ -10,8 +10,7 @@
 bool lq_has_own_policy(const struct lq_live *live)
 {
     for (size_t i = 0; i < live->policies.count; ++i) {
-        if (lq_name_is_own_policy(
-                lq_live_policy_at(&live->policies, i)->name)) {
+        if (lq_is_own_policy(lq_live_policy_at(&live->policies, i))) {
             return true;
         }
     }
@@ -32,8 +31,7 @@ static bool has_successor(const struct lq_live_policy *former,
         }
         const struct lq_policy_name name = lq_policy_name_read(at->name);
 
-        if (name.entry ||
-            (is_copy && name.kind != LQ_POLICY_DEFINED && !name.is_copy)) {
+        if (name.entry || (is_copy && !name.is_copy && lq_is_own_policy(at))) {
             return true;
         }
     }
@@ -101,9 +99,6 @@ static struct lq_map find_needed(const struct lq_topology *plan,
 static bool is_deletable(const struct lq_topology *files,
                          const struct lq_live *live, const char *name)
 {
-    if (!lq_name_is_own_policy(name)) {
-        return false;
-    }
     for (size_t i = 0; i < files->policy_count; ++i) {
         if (lq_str_equal(files->policies[i].name, name)) {
             return false;
@@ -150,7 +145,7 @@ struct lq_array lq_unneeded_policies(const struct lq_topology *plan,
         const struct lq_live_policy *const policy =
             lq_live_policy_at(&after->policies, i);
 
-        if (lq_map_get(&needed, policy->name) ||
+        if (lq_map_get(&needed, policy->name) || !lq_is_own_policy(policy) ||
             !is_deletable(files, after, policy->name)) {
             continue;
         }

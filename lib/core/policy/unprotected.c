@@ -1,7 +1,6 @@
 #include "core/policy/unprotected.h"
 
 #include "core/base/text.h"
-#include "core/model/arguments.h"
 #include "core/policy/meeting.h"
 #include "core/policy/own_policies.h"
 #include "core/policy/risk.h"
@@ -18,9 +17,6 @@ static void warn_outdated(const struct lq_topology *entries,
             lq_facts_of_planned(queue, policies);
         const struct lq_live_policy *const policy =
             facts.in_force.policy.policy;
-        const char *const own_keys = queue->role == LQ_ROLE_DEAD_LETTER
-                                         ? "delivery-limit, message-ttl"
-                                         : "dead-letter-strategy";
 
         if (!policy || !lq_policy_name_read(policy->name).entry) {
             continue;
@@ -28,7 +24,7 @@ static void warn_outdated(const struct lq_topology *entries,
         for (size_t k = 0; k < policy->definition.count; ++k) {
             const char *const key = policy->definition.items[k].key;
 
-            if (!lq_is_listed(own_keys, key) &&
+            if (!lq_is_own_key(queue->role, key) &&
                 lq_policy_origin(policies, facts.target, queue->name, policy,
                                  key) == policy) {
                 lq_warning(diags, NULL,

@@ -32,8 +32,7 @@ static const char *text_of(const struct lq_diff *diff, struct lq_arena *arena)
                                      at->planned.text,
                                      at->actual.text,
                                      at->policy ? at->policy->name : NULL,
-                                     at->queue,
-                                     at->serves_others ? "stays" : NULL};
+                                     at->queue};
         const char *line = lq_finding_code(at->code) + strlen("own-policy-");
 
         assert_int_equal(at->resource, LQ_POLICY);

@@ -1,0 +1,531 @@
+#include "core/policy/entry_policies.h"
+
+#include "core/base/text.h"
+#include "core/policy/difference.h"
+#include "core/policy/during.h"
+#include "core/policy/meeting.h"
+#include "core/state/planned.h"
+
+#include <math.h>
+
+/* One policy of an entry while it is decided. */
+struct draft {
+    struct lq_policy policy;
+    struct lq_policy_basis basis;
+    enum lq_target target;
+    struct lq_array keys;                 /* struct lq_argument: lilyq's own */
+    struct lq_live_arguments definition;  /* that of `policy` */
+    const struct lq_live_policy *present; /* of the same name, or NULL */
+};
+
+/*
+ * From RabbitMQ 4.0 on, a quorum queue without a dead-letter target drops a
+ * message that is put back more than 20 times; a limit of -1 means "never".
+ * 3.10 refuses -1, and on some releases it makes the log of an idle queue grow.
+ * Unless the version rules out both, a high limit stands in.
+ */
+static int64_t dlq_limit_on(struct lq_version broker,
+                            const struct lq_policy_wants *wants)
+{
+    if (wants->dlq_delivery_limit) {
+        return wants->dlq_delivery_limit;
+    }
+    return lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG) ? UINT16_MAX
+                                                                   : -1;
+}
+
+/*
+ * The version that decides the delivery limit of a DLQ. The limit that is
+ * printed for an unknown version serves on every version, so a DLQ keeps it.
+ */
+static struct lq_version version_for(const struct lq_policy_planner *planner,
+                                     const char *queue)
+{
+    static const struct lq_version unknown;
+    const struct lq_live_policy *const policy =
+        lq_policies_find(&planner->all, LQ_TARGET_QUORUM, queue).policy.policy;
+    const struct lq_live_argument *const limit =
+        policy ? lq_live_argument(&policy->definition, "delivery-limit") : NULL;
+
+    if (limit && limit->number == dlq_limit_on(unknown, planner->wants)) {
+        return unknown;
+    }
+    return planner->wants->broker;
+}
+
+/* The keys that a queue of an entry needs, as struct lq_argument. */
+static struct lq_array keys_for(const struct lq_policy_planner *planner,
+                                const struct lq_queue *queue)
+{
+    const struct lq_policy_wants *const wants = planner->wants;
+    struct lq_array keys = {.item_size = sizeof(struct lq_argument)};
+
+    if (queue->role != LQ_ROLE_DEAD_LETTER) {
+        /* each queue has the overflow that this needs as an argument */
+        static struct lq_argument strategy = {"dead-letter-strategy",
+                                              LQ_LONGSTR, "at-least-once", 0};
+
+        keys.items = &strategy;
+        keys.count = 1;
+        return keys;
+    }
+    const struct lq_version broker = version_for(planner, queue->name);
+
+    /* before 4.0, there is no limit unless somebody sets one */
+    if (lq_queue_is_quorum(queue) &&
+        lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_IS_NONE)) {
+        lq_array_add(&keys,
+                     &(struct lq_argument){"delivery-limit", LQ_INT64, NULL,
+                                           dlq_limit_on(broker, wants)},
+                     planner->arena);
+    }
+    if (wants->dlq_retention_millis > 0) {
+        lq_array_add(
+            &keys,
+            &(struct lq_argument){"message-ttl", LQ_INT64, NULL,
+                                  (int64_t)wants->dlq_retention_millis},
+            planner->arena);
+    }
+    return keys;
+}
+
+/* Begins the policy of a kind for the entry of a queue. It has no queues yet.
+ */
+static struct draft begin(const struct lq_policy_planner *planner,
+                          enum lq_policy_kind kind,
+                          const struct lq_queue *queue)
+{
+    const struct lq_entry *const entry = queue->logical->entry;
+    struct draft draft = {.policy = {.name = lq_entry_policy_name(
+                                         kind, entry->name, planner->arena),
+                                     .pattern = lq_entry_policy_pattern(
+                                         kind, entry->name, planner->arena),
+                                     .apply_to = "queues",
+                                     .priority = planner->wants->priority,
+                                     .kind = kind},
+                          .target = lq_target_of(entry->queue_type),
+                          .keys = keys_for(planner, queue)};
+
+    if (lq_broker_does(planner->wants->broker,
+                       LQ_DOES_POLICIES_BY_QUEUE_TYPE)) {
+        draft.policy.apply_to =
+            entry->queue_type == LQ_QUORUM ? "quorum_queues" : "classic_queues";
+    }
+    draft.policy.keys = draft.keys.items;
+    draft.policy.key_count = draft.keys.count;
+    draft.present = lq_policy_named(&planner->all, draft.policy.name);
+    return draft;
+}
+
+/* The policies that may be in force for a queue. NULL stands for none. */
+static struct lq_array winners_of(const struct lq_policies *policies,
+                                  const struct draft *draft,
+                                  const struct lq_queue *queue)
+{
+    return lq_policies_first_possible(&policies->policies, draft->target,
+                                      queue->name, SIZE_MAX,
+                                      policies->live->arena);
+}
+
+/* Whether a policy, which may be NULL, is somebody else's and has our keys. */
+static bool suffices(const struct lq_policy_planner *planner,
+                     const struct draft *draft,
+                     const struct lq_live_policy *policy)
+{
+    if (!policy || !lq_policy_named(&planner->foreign, policy->name)) {
+        return false;
+    }
+    for (size_t i = 0; i < draft->keys.count; ++i) {
+        const struct lq_argument *const key = lq_array_at(&draft->keys, i);
+        const struct lq_live_argument *const value =
+            lq_live_argument(&policy->definition, key->key);
+
+        if (!value || !lq_is_same_value(key, value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Whether others give a queue our keys, by policies above that priority. */
+static bool is_served_above(const struct lq_policy_planner *planner,
+                            const struct draft *draft,
+                            const struct lq_queue *queue, double priority)
+{
+    const struct lq_array winners = winners_of(&planner->foreign, draft, queue);
+
+    for (size_t i = 0; i < winners.count; ++i) {
+        const struct lq_live_policy *const at = lq_array_pointer(&winners, i);
+
+        if (!suffices(planner, draft, at) || at->priority <= priority) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/*
+ * The policies that an entry policy may have to repeat for a queue. NULL stands
+ * for none, and for each policy that it displaces instead.
+ */
+static struct lq_array bases_of(const struct lq_policy_planner *planner,
+                                const struct draft *draft,
+                                const struct lq_queue *queue)
+{
+    const struct lq_array winners = winners_of(&planner->foreign, draft, queue);
+    const struct lq_live_policy **const items = winners.items;
+
+    for (size_t i = 0; i < winners.count; ++i) {
+        if (items[i] && items[i]->priority < planner->wants->priority) {
+            items[i] = NULL;
+        }
+    }
+    return winners;
+}
+
+/* Whether two policies, each of which may be NULL, have the same effect. */
+static bool is_alike(const struct lq_live_policy *a,
+                     const struct lq_live_policy *b)
+{
+    return a && b ? lq_policy_is_same(a, b) : a == b;
+}
+
+/* Whether a draft repeats what may be in force for a queue without lilyq. */
+static bool fits(const struct lq_policy_planner *planner,
+                 const struct draft *draft, const struct lq_queue *queue)
+{
+    const struct lq_array bases = bases_of(planner, draft, queue);
+
+    for (size_t i = 0; i < bases.count; ++i) {
+        if (is_alike(lq_array_pointer(&bases, i), draft->basis.repeated)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the broker's version of a draft repeats `base`, and outranks it. */
+static bool is_repeated(const struct draft *draft,
+                        const struct lq_live_policy *base)
+{
+    if (!draft->present || !base ||
+        draft->present->priority <= base->priority) {
+        return false;
+    }
+    for (size_t i = 0; i < base->definition.count; ++i) {
+        const struct lq_live_argument *const key = &base->definition.items[i];
+
+        if (!lq_argument_find(draft->keys.items, draft->keys.count, key->key) &&
+            !lq_policy_has_value(draft->present, key)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Notes why a draft cannot be set. `why` follows the name of the rival. */
+static void refuse(const struct lq_policy_planner *planner, struct draft *draft,
+                   const struct lq_live_policy *rival,
+                   const struct lq_queue *queue, const char *why)
+{
+    draft->basis.rival = rival;
+    draft->basis.queue = queue->name;
+    draft->basis.conflict =
+        lq_format(planner->arena, "policy '%s' %s",
+                  lq_shown(planner->arena, rival->name), why);
+}
+
+/* Chooses the policy to repeat, by one queue. An earlier choice in a tie stays.
+ */
+static void choose_base(const struct lq_policy_planner *planner,
+                        struct draft *draft, const struct lq_queue *queue)
+{
+    const struct lq_array bases = bases_of(planner, draft, queue);
+    const struct lq_live_policy *const *const items = bases.items;
+    size_t unlike = 0; /* the index of a base that differs from the first */
+
+    for (size_t i = 0; i < bases.count; ++i) {
+        if (is_repeated(draft, items[i])) {
+            draft->basis.repeated = items[i];
+            return;
+        }
+        draft->basis.repeated = items[0];
+        if (!is_alike(items[i], items[0])) {
+            unlike = i;
+        }
+    }
+    if (unlike == 0) {
+        return;
+    }
+    if (items[unlike] && items[unlike]->priority == items[0]->priority) {
+        refuse(
+            planner, draft, items[0], queue,
+            lq_format(planner->arena,
+                      "ties with '%s', so lilyq cannot know which to repeat; "
+                      "give them different priorities",
+                      lq_shown(planner->arena, items[unlike]->name)));
+    } else {
+        refuse(planner, draft, items[0], queue,
+               "may apply or not, so lilyq cannot know whether to repeat it; "
+               "simplify its pattern, or displace it with a higher "
+               "'policy_priority'");
+    }
+}
+
+/* Gives a draft the keys of the repeated policy, and then lilyq's own. */
+static void define(const struct lq_policy_planner *planner, struct draft *draft)
+{
+    struct lq_arena *const arena = planner->arena;
+    const struct lq_live_policy *source = draft->basis.repeated;
+    const char *prefix = "";
+    struct lq_array keys = {.item_size = sizeof(struct lq_argument)};
+
+    /* some providers add mirrors to each policy for classic queues */
+    if (!source && draft->target == LQ_TARGET_CLASSIC) {
+        source = draft->present;
+        prefix = "ha-";
+    }
+    const struct lq_array others =
+        lq_keys_to_copy(planner->all.live, source, prefix, "", arena);
+
+    for (size_t i = 0; i < others.count; ++i) {
+        const struct lq_argument *const key = lq_array_at(&others, i);
+
+        if (!lq_argument_find(draft->keys.items, draft->keys.count, key->key)) {
+            lq_array_add(&keys, key, arena);
+        }
+    }
+    for (size_t i = 0; i < draft->keys.count; ++i) {
+        lq_array_add(&keys, lq_array_at(&draft->keys, i), arena);
+    }
+    draft->policy.keys = keys.items;
+    draft->policy.key_count = keys.count;
+    draft->definition = lq_live_table_of(keys.items, keys.count, arena);
+}
+
+/* Whether a policy, which may be NULL, has the definition of a draft. */
+static bool has_definition(const struct lq_live_policy *policy,
+                           const struct draft *draft)
+{
+    return policy &&
+           lq_live_arguments_equal(&policy->definition, &draft->definition);
+}
+
+/* Raises the priority of a draft to at least `priority`. */
+static void raise_to(struct draft *draft, double priority)
+{
+    if (priority > (double)draft->policy.priority) {
+        draft->policy.priority =
+            priority < (double)INT64_MAX ? (int64_t)priority : INT64_MAX;
+    }
+}
+
+/*
+ * Raises a draft above each policy for its queues that has another definition.
+ * A priority never falls: a policy that goes must leave no drift behind, and a
+ * run must not uncover what another run has just outranked.
+ */
+static void outrank(const struct lq_policy_planner *planner,
+                    struct draft *draft)
+{
+    for (size_t i = 0; i < draft->policy.queue_count; ++i) {
+        const struct lq_array matching =
+            lq_policies_matching(&planner->all.policies, draft->target,
+                                 draft->policy.queues[i]->name, planner->arena);
+
+        for (size_t k = 0; k < matching.count; ++k) {
+            const struct lq_live_policy *const at =
+                lq_array_pointer(&matching, k);
+
+            if (at != draft->present && !has_definition(at, draft) &&
+                lq_policy_name_read(at->name).kind != LQ_POLICY_MAIN) {
+                raise_to(draft, at->priority + 1);
+            }
+        }
+    }
+    if (draft->present) {
+        raise_to(draft, draft->present->priority);
+    }
+}
+
+/* Whether a queue lacks its settings without a draft, or has them from it. */
+static bool needs(const struct lq_policy_planner *planner,
+                  const struct draft *draft, const struct lq_queue *queue)
+{
+    const struct lq_array winners = winners_of(&planner->all, draft, queue);
+
+    for (size_t i = 0; i < winners.count; ++i) {
+        const struct lq_live_policy *const at = lq_array_pointer(&winners, i);
+
+        if (!at || at == draft->present) {
+            return true;
+        }
+        if (!suffices(planner, draft, at) &&
+            !(lq_is_own_policy(at) && has_definition(at, draft))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Completes a draft for those of `count` queues that lie under the same policy
+ * as `lead`. Returns whether any of them needs it.
+ */
+static bool complete(const struct lq_policy_planner *planner,
+                     struct draft *draft, const struct lq_queue *lead,
+                     const struct lq_queue *queues, size_t count)
+{
+    const struct lq_queue **const members =
+        lq_alloc_array(planner->arena, count, sizeof(void *));
+    const bool is_alone = planner->all.policies.count == 0;
+    bool is_needed = false;
+
+    if (!members) {
+        return false;
+    }
+    draft->policy.queues = members;
+    if (!is_alone) {
+        choose_base(planner, draft, lead);
+        define(planner, draft);
+    }
+    for (size_t i = 0; i < count; ++i) {
+        if (is_alone || fits(planner, draft, &queues[i])) {
+            members[draft->policy.queue_count++] = &queues[i];
+            is_needed = is_needed || needs(planner, draft, &queues[i]);
+        }
+    }
+    outrank(planner, draft);
+    return is_needed;
+}
+
+/* Adds a draft to the result. */
+static void add(struct lq_policy_planner *planner, const struct draft *draft)
+{
+    struct lq_policy policy = draft->policy;
+
+    /* "queues" is printed for an unknown version, and serves on every version
+     */
+    if (draft->present && (draft->present->scope == LQ_LIVE_QUEUES ||
+                           !planner->wants->broker.known)) {
+        policy.apply_to =
+            lq_planned_policy_of(draft->present, planner->arena).apply_to;
+        if (lq_policy_differences(&policy, draft->present, planner->arena)
+                    .count > 0 ||
+            lq_policy_applies(planner->all.live, draft->present,
+                              draft->target) == LQ_MATCH_NO) {
+            policy = draft->policy;
+        }
+    }
+    lq_array_add(&planner->list, &policy, planner->arena);
+    lq_array_add(&planner->bases, &draft->basis, planner->arena);
+}
+
+/* Refuses a draft that is wrong for a bucket. Returns whether it is. */
+static bool check_bucket(const struct lq_policy_planner *planner,
+                         struct draft *draft, const struct lq_queue *bucket)
+{
+    if (fits(planner, draft, bucket) ||
+        is_served_above(planner, draft, bucket,
+                        (double)draft->policy.priority)) {
+        return false;
+    }
+    const struct lq_array bases = bases_of(planner, draft, bucket);
+    const struct lq_live_policy *const base =
+        bases.count > 0 ? lq_array_pointer(&bases, 0) : NULL;
+    const struct lq_live_policy *const rival =
+        base ? base : draft->basis.repeated;
+
+    if (rival) {
+        refuse(planner, draft, rival, bucket,
+               "is in force for only some buckets of an entry, and lilyq's "
+               "policy is for all of them; let its pattern match the buckets "
+               "of every delay, or displace it with a higher "
+               "'policy_priority'");
+    }
+    return true;
+}
+
+/*
+ * Adds the policy for a main queue alone, if the queue needs it. `shared` is
+ * the entry's at-least-once policy if the run lists that, or else NULL.
+ */
+static void plan_main_queue(struct lq_policy_planner *planner,
+                            const struct lq_queue *queue,
+                            const struct draft *shared)
+{
+    struct draft draft = begin(planner, LQ_POLICY_MAIN, queue);
+
+    if (shared && !draft.present && fits(planner, shared, queue)) {
+        return;
+    }
+    bool is_needed = complete(planner, &draft, queue, queue, 1);
+
+    if (shared &&
+        !lq_live_arguments_equal(&shared->definition, &draft.definition)) {
+        const double priority = (double)shared->policy.priority;
+
+        is_needed |= !is_served_above(planner, &draft, queue, priority);
+        raise_to(&draft, priority + 1);
+    }
+    if (is_needed) {
+        add(planner, &draft);
+    }
+}
+
+void lq_plan_at_least_once(struct lq_policy_planner *planner,
+                           const struct lq_queue *queues, size_t count)
+{
+    struct draft draft = begin(planner, LQ_POLICY_AT_LEAST_ONCE, queues);
+    const struct lq_queue *lead = &queues[count - 1];
+
+    if (planner->all.policies.count == 0) {
+        (void)complete(planner, &draft, lead, queues, count);
+        add(planner, &draft);
+        return;
+    }
+    /* a bucket that others serve may stay under their policy */
+    while (lead > queues + 1 &&
+           is_served_above(planner, &draft, lead, -HUGE_VAL)) {
+        --lead;
+    }
+    bool is_needed = complete(planner, &draft, lead, queues, count);
+
+    for (size_t i = 1; i < count; ++i) {
+        if (is_needed || needs(planner, &draft, &queues[i])) {
+            is_needed |= check_bucket(planner, &draft, &queues[i]);
+        }
+    }
+    /* first, so that the main queue never gets the keys of the buckets */
+    plan_main_queue(planner, queues, is_needed ? &draft : NULL);
+    if (is_needed) {
+        add(planner, &draft);
+    }
+}
+
+bool lq_plan_dlq_policy(struct lq_policy_planner *planner,
+                        const struct lq_queue *queue, bool must_outrank)
+{
+    /* a definition must not be empty, and the DLQ has this as an argument */
+    static const struct lq_argument overflow = {"overflow", LQ_LONGSTR,
+                                                "reject-publish", 0};
+    struct draft draft =
+        begin(planner,
+              lq_queue_is_quorum(queue) ? LQ_POLICY_DLQ : LQ_POLICY_DLQ_CLASSIC,
+              queue);
+
+    if (draft.keys.count == 0) {
+        const bool stays =
+            draft.present &&
+            !lq_live_argument(&draft.present->definition, "message-ttl");
+
+        if (!must_outrank && !stays) {
+            return false;
+        }
+        lq_array_add(&draft.keys, &overflow, planner->arena);
+    }
+    if (complete(planner, &draft, queue, queue, 1)) {
+        add(planner, &draft);
+    }
+    return true;
+}

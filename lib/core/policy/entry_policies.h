@@ -1,0 +1,39 @@
+/* Decides the policies of one entry. Private to policy/own_policies.c. */
+#ifndef LQ_POLICY_ENTRY_POLICIES_H
+#define LQ_POLICY_ENTRY_POLICIES_H
+
+#include "core/policy/in_force.h"
+#include "core/policy/own_policies.h"
+
+/* The policies of a plan while they are collected. */
+struct lq_policy_planner {
+    const struct lq_topology *plan;
+    const struct lq_policy_wants *wants;
+    const struct lq_live *live; /* with the policies of the files */
+    struct lq_arena *arena;
+    struct lq_map defined;  /* the set of the names of the files' policies */
+    struct lq_policies all; /* without the interim policies of during.h */
+    struct lq_policies foreign; /* those that stay, and are not lilyq's */
+    struct lq_array list;       /* struct lq_policy */
+    struct lq_array bases;      /* struct lq_policy_basis */
+    struct lq_array retentions; /* const char * */
+    struct lq_map retention_names;
+    struct lq_map serving; /* of lq_policies_of_others(); built on first use */
+};
+
+/*
+ * Adds the policies that a quorum main queue and its buckets need. `queues` has
+ * the main queue first. The planner's arena notes a lack of memory.
+ */
+void lq_plan_at_least_once(struct lq_policy_planner *planner,
+                           const struct lq_queue *queues, size_t count);
+
+/*
+ * The same for a DLQ. Returns false, and adds nothing, if the DLQ needs no key
+ * of lilyq's. With `must_outrank`, such a DLQ gets a policy all the same, which
+ * takes the place of a former policy.
+ */
+bool lq_plan_dlq_policy(struct lq_policy_planner *planner,
+                        const struct lq_queue *queue, bool must_outrank);
+
+#endif
