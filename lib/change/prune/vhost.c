@@ -153,7 +153,13 @@ static bool is_agreed(const struct lq_prune_case *about,
     if (about->listed) {
         return lq_map_get(about->listed, id) != NULL;
     }
-    return !about->reviewed || lq_map_get(&about->reviewed->by_id, id);
+    if (!about->reviewed) {
+        return true;
+    }
+    const struct lq_change *const change =
+        lq_map_get(&about->reviewed->by_id, id);
+
+    return change && change->action == LQ_ACTION_DELETE;
 }
 
 /* Appends the deletions of the entries' policies that `after` can do without.

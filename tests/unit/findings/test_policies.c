@@ -84,10 +84,11 @@ static void finds_what_a_broker_lacks(void **state)
         /* a retention has left the files, and the DLQ needs no other key */
         {"lilyq-dlq-classic:c,0,message-ttl=1", "orphaned lilyq-dlq-classic:c;",
          .entries = "c"},
-        {"lilyq-dlq-classic dlq,0,message-ttl=1", "orphaned lilyq-dlq-classic;",
-         .entries = "c c2"},
+        {"lilyq-dlq-classic ^(c2?.dlq.v2)$,0,message-ttl=1",
+         "orphaned lilyq-dlq-classic;", .entries = "c c2"},
         {"lilyq-dlq-classic ^(c.dlq.v2|other)$,0,message-ttl=1",
-         "orphaned lilyq-dlq-classic stays;", .entries = "c"},
+         "missing lilyq-dlq-classic:c;", .entries = "c"},
+        {"lilyq-dlq-classic:c,1,overflow=reject-publish", "", .entries = "c"},
         {K_ONCE "lilyq-dlq:k,0,message-ttl=1", "orphaned lilyq-dlq:k;",
          .version = "3.13.7"},
         /* the right limit depends on the version */
@@ -194,9 +195,10 @@ static void survives_any_failed_allocation(void **state)
     do {
         restart(fixture, SIZE_MAX);
         const struct lq_topology files = plan_of(fixture, "k c");
-        const struct lq_live live = broker_of(
-            &files, "4.3.6", "p 1000ms,1,a=b;lilyq-dlq-classic:c,0,a=b",
-            &fixture->arena);
+        const struct lq_live live =
+            broker_of(&files, "4.3.6",
+                      "p 1000ms,1,a=b;lilyq-dlq-classic:c,0,message-ttl=1",
+                      &fixture->arena);
 
         limit_memory(&fixture->arena, limit++);
         diff = compare(&files, &live, 0);

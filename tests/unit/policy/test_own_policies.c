@@ -305,18 +305,22 @@ static void leaves_former_policies_as_they_are(void **state)
     static const struct row rows[] = {
         {FORMER_ONCE FORMER_DLQ, "", .said = ""},
         {FORMER_ONCE FORMER_DLQ, "", .said = "", .wants.priority = 9},
-        {FORMER_ONCE "lilyq-shop-dlq-2 dlq,3," NO_LIMIT, "", .said = ""},
+        {FORMER_ONCE "lilyq-shop-dlq-2 ^(k.dlq.v2)$,3," NO_LIMIT, "",
+         .said = ""},
         {FORMER_ONCE FORMER_DLQ, "+" K_DLQ ",1," NO_LIMIT " message-ttl=5;",
          .said = "", .wants.dlq_retention_millis = 5},
-        {FORMER_ONCE "lilyq-dlq dlq,3,message-ttl=5 " NO_LIMIT,
+        {FORMER_ONCE "lilyq-dlq ^(k.dlq.v2)$,3,message-ttl=5 " NO_LIMIT,
          "+" K_DLQ ",4," NO_LIMIT ";", .said = ""},
-        {"lilyq-at-least-once ^k(.retry.v2.1000ms)?$,0," ONCE ";" FORMER_DLQ,
+        {"lilyq-at-least-once ^(k(.retry.v2.1000ms)?)$,0," ONCE ";" FORMER_DLQ,
          NEW_ONCE, .said = ""},
         {FORMER_ONCE FORMER_DLQ "p dlq,1," TIMEOUT,
          "+" K_DLQ ",2," TIMEOUT " " NO_LIMIT ";", .said = NULL},
+        /* a pattern that lists no names is not of lilyq's making */
+        {FORMER_ONCE "lilyq-team-dlq dlq,3," TIMEOUT,
+         "+" K_DLQ ",4," TIMEOUT " " NO_LIMIT ";", .said = NULL},
         /* 2.0.0 was told to displace this policy */
-        {FORMER_ONCE "lilyq-dlq dlq,3," NO_LIMIT ";p dlq,1," TIMEOUT, "",
-         .said = "", .wants.priority = 3},
+        {FORMER_ONCE "lilyq-dlq ^(k.dlq.v2)$,3," NO_LIMIT ";p dlq,1," TIMEOUT,
+         "", .said = "", .wants.priority = 3},
     };
 
     check(*state, rows, COUNT(rows));

@@ -74,7 +74,7 @@ static void deletes_an_entry_policy_with_the_last_queue(void **state)
         {OF_Q, "", .before = "k q", .listed_by_other = Q_DLQ},
         {OF_Q, "", .before = "k q", .forgotten = Q_DLQ},
         {OF_Q, "", .before = "k q", .defined = OF_Q},
-        {"p ^q,0," NO_LIMIT, "", .before = "k q", .listed = "p"},
+        {"p ^(q.dlq.v2)$,0," NO_LIMIT, "", .before = "k q", .listed = "p"},
     };
 
     check(*state, rows, COUNT(rows));
@@ -87,18 +87,22 @@ static void deletes_a_former_policy_that_is_in_force_for_no_queue(void **state)
         {FORMER_DLQ, "", .after = ""},
         {FORMER_DLQ "lilyq-dlq:k,1,message-ttl=5", .unneeded = "lilyq-dlq"},
         {FORMER_DLQ "p .,1,expires=1", .unneeded = "lilyq-dlq"},
-        {"lilyq-shop-dlq-2 dlq,0," NO_LIMIT ";lilyq-dlq:k,1,message-ttl=5", "",
-         .before = "k q", .after = "k q"},
-        {"lilyq-shop-dlq-2 ^q,0," NO_LIMIT, "lilyq-shop-dlq-2",
+        {"lilyq-shop-dlq-2 ^([kq].dlq.v2)$,0," NO_LIMIT
+         ";lilyq-dlq:k,1,message-ttl=5",
+         "", .before = "k q", .after = "k q"},
+        {"lilyq-shop-dlq-2 ^(q.dlq.v2)$,0," NO_LIMIT, "lilyq-shop-dlq-2",
          .before = "k q"},
-        {"lilyq-dlq ^q,0," NO_LIMIT, .unneeded = ""},
+        {"lilyq-dlq ^(q.dlq.v2)$,0," NO_LIMIT, .unneeded = ""},
         {"lilyq-dlq (?!),0," NO_LIMIT, .unneeded = "lilyq-dlq"},
+        /* a pattern that lists no names is not of lilyq's making */
+        {"lilyq-team-dlq dlq,0,expires=1;lilyq-dlq:k,1," NO_LIMIT,
+         .unneeded = ""},
         /* in a tie, only an equal successor takes its place */
         {FORMER_DLQ "lilyq-dlq:k,0," NO_LIMIT, .unneeded = "lilyq-dlq"},
         {FORMER_DLQ "lilyq-dlq:k,0,message-ttl=5", .unneeded = ""},
         {FORMER_DLQ "p .,0," NO_LIMIT, .unneeded = ""},
-        {FORMER_DLQ "lilyq-shop-dlq dlq,0," NO_LIMIT, .unneeded = ""},
-        {FORMER_DLQ "lilyq-dlq-100001 dlq,0," NO_LIMIT,
+        {FORMER_DLQ "lilyq-shop-dlq ^(k.dlq.v2)$,0," NO_LIMIT, .unneeded = ""},
+        {FORMER_DLQ "lilyq-dlq-100001 ^(k.dlq.v2)$,0," NO_LIMIT,
          .unneeded = "lilyq-dlq-100001"},
         /* what outranks it may not match, or does not last */
         {FORMER_DLQ "p ^k" TOO_SLOW ",1,expires=1", .unneeded = ""},
