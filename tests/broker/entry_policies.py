@@ -19,6 +19,8 @@ LARGE = 2**40  # above the bounds of entry(), so it changes nothing
 BUCKET = "jobs.retry.v2.100ms"
 HELD = 5
 RETENTION = "[broker]\ndlq_retention = 7d\n"
+OWNER = "[broker]\nowner = shop\n"
+BOTH = "lilyq.ini", "more.json"
 
 
 def quorum(name="jobs", retries=1):
@@ -34,6 +36,19 @@ def set_policy(test, name, pattern, definition, priority=0):
     broker.api("PUT", policy_path(test, name), {
         "pattern": pattern, "definition": definition, "priority": priority,
         "apply-to": "quorum_queues" if broker.version() >= (3, 12) else "queues"})
+
+
+def define(test, *policies, **objects):
+    """Write a definitions file. Each policy is (name, pattern, definition)."""
+    listed = [{"name": name, "pattern": pattern, "definition": definition, "apply-to": "queues",
+               "priority": 3} for name, pattern, definition in policies]
+    queues = [{"name": "other", "durable": True}, *objects.pop("queues", [])]
+    (test.file.parent / "more.json").write_text(
+        json.dumps({"policies": listed, "queues": queues, **objects}))
+
+
+def policy_names(test):
+    return sorted(each["name"] for each in broker.api("GET", f"policies/{test.vhost.name}"))
 
 
 def in_force(test, queue):
@@ -260,20 +275,106 @@ def beside_a_policy_for_one_bucket_helps(test, remedy):
 
 
 def definitions_cannot_have_the_name_of_an_entry_policy(test):
-    files = "lilyq.ini", "more.json"
-
-    def define(name):
-        policy = {"name": name, "pattern": "^jobs", "apply-to": "queues",
-                  "definition": {LIMIT: LARGE}}
-        (test.file.parent / "more.json").write_text(json.dumps({"policies": [policy]}))
-
-    define("lilyq-at-least-once:jobs")
-    said = refusal(test, quorum(), *files)
+    define(test, ("lilyq-at-least-once:jobs", "^jobs", {LIMIT: LARGE}))
+    said = refusal(test, quorum(), *BOTH)
     assert "'lilyq-at-least-once:jobs'" in said, said
-    define("cap")
+    define(test, ("cap", "^jobs", {LIMIT: LARGE}))
     for command in "apply", "diff":
-        test.run(quorum(), command, *files)
+        test.run(quorum(), command, *BOTH)
     assert in_force(test, BUCKET) == ("lilyq-at-least-once:jobs", {LIMIT: LARGE, **AT_LEAST_ONCE})
+
+
+def only_leaves_the_other_entries_their_settings(test):
+    text = quorum() + quorum("mail")
+    test.run(text, "apply")
+    define(test, ("cap", "^(jobs|mail)", {LIMIT: LARGE}))
+    said = refusal(test, text, "--only", "jobs", *BOTH)
+    assert "'mail', whose entry is not chosen; choose that entry too" in said, said
+    test.run(text, "apply", "--only", "jobs", "--only", "mail", *BOTH)
+    assert_at_least_once(test, ["jobs", "mail"])
+
+
+def only_deletes_no_policy_and_so_repeats_it(test):
+    set_policy(test, "theirs", ".*", {LIMIT: LARGE})
+    define(test)
+    test.run(quorum(), "apply", *BOTH)
+    test.run(quorum(), "sync", "--yes", "--owns-vhost", "--only", "jobs", *BOTH)
+    assert in_force(test, "jobs")[1] == {LIMIT: LARGE, **AT_LEAST_ONCE}
+
+
+def a_sufficient_policy_leaves_the_files(test, has_owner):
+    text, options = OWNER * has_owner + quorum(), []
+    define(test, ("safe", r"^jobs(\.retry\.|$)", AT_LEAST_ONCE))
+    test.run(text, "apply", *BOTH)
+    if not has_owner:
+        earlier = test.file.parent / "earlier"
+        earlier.mkdir()
+        for name in BOTH:
+            (earlier / name).write_text((test.file.parent / name).read_text())
+        options = ["--against", "earlier"]
+    define(test)
+    said = test.run(text, "prune", "--yes", *options, *BOTH, status=REFUSED).stderr
+    assert "only from a policy that would be deleted" in " ".join(said.split()), said
+    test.run(text, "sync", "--yes", *options, *BOTH)
+    assert "safe" not in policy_names(test)
+    assert_at_least_once(test, ["jobs", BUCKET])
+
+
+def a_repeated_route_is_set_after_its_binding(test):
+    def archive_by(exchange):
+        define(test, ("archive", r"\.dlq\.", {"dead-letter-exchange": exchange}),
+               exchanges=[{"name": exchange, "type": "fanout", "durable": True}],
+               bindings=[{"source": exchange, "destination": "other",
+                          "destination_type": "queue", "routing_key": ""}])
+
+    text = RETENTION + quorum()
+    archive_by("one")
+    test.run(text, "apply", *BOTH)
+    archive_by("two")
+    steps = json.loads(
+        test.run(text, "sync", "--dry-run", "-o", "json", *BOTH, status=DRIFT).stdout)["steps"]
+    order = [(step["kind"], step["name"]) for step in steps]
+    assert order.index(("bind", "other")) < order.index(("set-policy", "lilyq-dlq:jobs")), order
+
+
+def a_run_without_policies_names_an_outdated_one(test):
+    set_policy(test, "theirs", ".*", {LIMIT: LARGE})
+    test.run(quorum(), "apply")
+    text, warning = "[broker]\npolicies = no\n" + quorum(), f"keep a former {LIMIT}"
+    assert warning not in test.run(text, "apply").stderr
+    set_policy(test, "theirs", ".*", {LIMIT: 2 * LARGE})
+    assert warning in test.run(text, "apply").stderr
+    test.run(text, "apply", "--policies")
+    assert warning not in test.run(text, "apply").stderr
+
+
+def the_last_entry_is_forgotten_with_its_policies(test):
+    define(test)
+    test.run(OWNER + quorum(), "apply", *BOTH)
+    before = policy_names(test)
+    test.run(OWNER + "forget = jobs\n", "sync", "--yes", *BOTH)
+    assert policy_names(test) == before
+
+
+def a_former_retention_ends_although_another_queue_needs_it(test):
+    broker.api("PUT", policy_path(test, "lilyq-dlq-classic"), {
+        "pattern": r"^((jobs|mail)\.dlq\.v2)\z", "apply-to": "queues",
+        "definition": {"message-ttl": 7 * 86400000}})
+    assert not policy_writes(test, RETENTION + "owner = shop\n" + entry() + entry("mail"), "apply")
+    text = OWNER + "forget = mail\n" + entry()
+    test.run(text, "diff", status=DRIFT)
+    test.run(text, "sync", "--yes")
+    assert "message-ttl" not in in_force(test, "jobs.dlq.v2")[1]
+    assert in_force(test, "mail.dlq.v2")[0] == "lilyq-dlq-classic"
+
+
+def the_review_has_one_line_for_alike_policies(test):
+    entries = quorum() + quorum("mail")
+    test.run(RETENTION + entries, "apply")
+    review = test.run(RETENTION.replace("7d", "8d") + entries, "sync", "--dry-run",
+                      status=DRIFT).stdout
+    assert ("~ set 2 policies: 'lilyq-dlq:jobs', 'lilyq-dlq:mail'\n"
+            "    message-ttl: 604800000 -> 691200000\n") in review, review
 
 
 CASES = [
@@ -286,4 +387,12 @@ CASES = [
     *((beside_a_policy_for_one_bucket_helps, remedy)
       for remedy in ("policy_priority", "every delay")),
     (definitions_cannot_have_the_name_of_an_entry_policy,),
+    (only_leaves_the_other_entries_their_settings,),
+    (only_deletes_no_policy_and_so_repeats_it,),
+    *((a_sufficient_policy_leaves_the_files, has_owner) for has_owner in (True, False)),
+    (a_repeated_route_is_set_after_its_binding,),
+    (a_run_without_policies_names_an_outdated_one,),
+    (the_last_entry_is_forgotten_with_its_policies,),
+    (a_former_retention_ends_although_another_queue_needs_it,),
+    (the_review_has_one_line_for_alike_policies,),
 ]
