@@ -241,27 +241,6 @@ struct write_range {
     size_t end;
 };
 
-/* Gives a job that lq_policy_job_plan() has not ordered the order of its list.
- */
-static struct lq_write_order order_as_listed(const struct lq_policy_job *job)
-{
-    struct lq_arena *const arena = job->diags->arena;
-    struct lq_array writes = {.item_size = sizeof(struct lq_policy_write *)};
-
-    for (size_t i = 0; job->policies && i < job->policies->count; ++i) {
-        if (job->steps[i].need != LQ_POLICY_KEEP) {
-            const struct lq_policy_write write = {&job->policies->list[i],
-                                                  .meets_existing = true};
-            const void *const copy = lq_clone(arena, &write, sizeof(write));
-
-            lq_array_add(&writes, &copy, arena);
-        }
-    }
-    return (struct lq_write_order){.writes = writes.items,
-                                   .count = writes.count,
-                                   .early_count = writes.count};
-}
-
 /* The index of the policy at a position; SIZE_MAX for an operator policy. */
 static size_t index_at(const struct lq_policy_job *job, size_t position)
 {
@@ -482,23 +461,13 @@ static enum lq_status write_policies(struct lq_policy_job *job,
 
 enum lq_status lq_policy_job_set(struct lq_policy_job *job)
 {
+    const struct write_range early = {0, job->order.early_count};
+
     if (job->conflict) {
         return LQ_REFUSED;
     }
-    /* on a copy, since the job may be compared again */
-    struct lq_policy_job ordered = *job;
-
-    if (!job->order.writes) {
-        ordered.order = order_as_listed(job);
-    }
-    const struct write_range early = {0, ordered.order.early_count};
-    enum lq_status status = lq_arena_status(job->diags->arena, LQ_OK);
-
-    if (status == LQ_OK && ordered.order.count > 0) {
-        status = write_policies(&ordered, early, early, true);
-    }
-    job->conflict = ordered.conflict;
-    return status;
+    return job->order.count > 0 ? write_policies(job, early, early, true)
+                                : LQ_OK;
 }
 
 enum lq_status lq_policy_job_set_late(struct lq_policy_job *job, size_t count)

@@ -28,7 +28,7 @@ struct lq_policy_job {
     const char *version;  /* of the broker; NULL: not known */
     bool conflict;        /* something is in the way of one */
     size_t defined_count; /* the first of `policies` are of definitions files */
-    /* set by lq_policy_job_plan(); without it, they are set as listed */
+    /* set by lq_policy_job_plan() */
     struct lq_write_order order;
     size_t written;          /* of those writes: made, or early */
     struct lq_map operators; /* struct lq_record_step of a write, by name */
