@@ -20,7 +20,8 @@ static const struct lq_policy list[] = {
 
 static struct lq_policy_set set_in(const char *vhost)
 {
-    return (struct lq_policy_set){.vhost = vhost, .own = {list, 2}};
+    return (struct lq_policy_set){.vhost = vhost,
+                                  .own = {.list = list, .count = 2}};
 }
 
 static void writes_bodies_for_the_api(void **state)
