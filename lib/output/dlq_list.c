@@ -171,6 +171,7 @@ static const char *feeders_text(struct lq_arena *arena,
 }
 
 #define COLUMNS 13
+_Static_assert(COLUMNS <= LQ_COLUMNS_MAX, "a grid has room for the columns");
 
 static const struct lq_column columns[COLUMNS] = {
     {"QUEUE", .stays = true},

@@ -16,7 +16,7 @@ struct lq_column {
     bool stays;     /* also when no row says anything in it */
 };
 
-#define LQ_COLUMNS_MAX 12
+#define LQ_COLUMNS_MAX 13
 
 struct lq_grid {
     const struct lq_column *columns;
