@@ -171,8 +171,11 @@ mkdir both
 "$lilyq" init -q | sed '/^owner/d' >both/lilyq.ini
 beside_entries '{"bindings": [{"source": "in", "destination": "orders.created"}]}' permissions
 beside_entries '{"exchanges": [], "queues": [{"name": "a"}]}' alerts permissions
-beside_entries '{"policies": [{"name": "p", "pattern": ".", "definition": {"max-length": 9}}]}' \
-    alerts explain policies
+beside_entries '{"policies": [{"name": "p", "pattern": "^a", "definition": {"max-length": 9}}]}' \
+    alerts explain
+echo '{"policies": [{"name": "p", "pattern": ".", "definition": {"max-length": 9}}]}' >both/more.json
+is "$("$lilyq" policies both | jq -c '[.policies[] | .priority, .definition["max-length"]]')" \
+    '[1,9,1,9]' 'policies repeats a policy of that file that matches the entries'
 beside_entries '{"vhosts": [{"name": "/"}], "users": [{"name": "a", "tags": []}]}'
 beside_entries '{"exchanges": [{"name": "a", "type": "topic", "vhost": "x"},'\
 ' {"name": "a", "type": "topic", "vhost": "y"}]}' permissions

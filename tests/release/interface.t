@@ -167,8 +167,10 @@ if [[ -n ${RECORD:-} ]]; then
 fi
 
 baseline=$releases/$(baseline_folder)
-is "$(release_rows | awk '{ print $2 }' | sort)" \
-    "$(cd "$releases" && printf '%s\n' [!_]*/ | tr -d / | sort)" \
+# The data of the current version may come before its row.
+current=$(header_version "$root/lib/lilyq.h")
+is "$(release_rows | awk '{ print $2 }' | grep -vxF "$current" | sort)" \
+    "$(cd "$releases" && printf '%s\n' [!_]*/ | tr -d / | grep -vxF "$current" | sort)" \
     'tests/release/list has a row for each folder'
 ok 'the oldest release comes first' sort -c -s -V -k 1,1 <(release_rows)
 is "$(printf '%s\n' "$releases"/*/{lilyq.h,liblilyq.abi,program.c,flags.txt} | sed 's,/[^/]*$,,' | uniq)" \

@@ -102,7 +102,8 @@ static void render_entries(void)
     options.policies = &policies;
     WRITES("\"pattern\"", lilyq_render(run, format, &options, &sink));
     policies.name = "mine";
-    WRITES("lilyq-mine-", lilyq_render(run, format, &options, &sink));
+    policies.priority = 7;
+    WRITES("\"priority\": 7", lilyq_render(run, format, &options, &sink));
 
     OMITS("<failure", lilyq_render_lint(run, junit, &errors, &sink));
     WRITES("<failure", lilyq_render_lint(run, junit, NULL, &sink));
