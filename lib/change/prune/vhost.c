@@ -172,7 +172,7 @@ static void delete_unneeded(const struct lq_prune_case *about,
     chosen.only = about->only;
     const struct lq_array names = lq_unneeded_policies(
         &chosen, about->original ? about->original : about->live, after,
-        after->arena);
+        about->owns_vhost, after->arena);
 
     for (size_t i = 0; i < names.count; ++i) {
         const struct lq_step deletion = {.kind = LQ_STEP_DELETE_POLICY,
@@ -229,6 +229,7 @@ static enum lq_status check_entries(struct lq_session *session,
                                     const struct lq_steps *steps)
 {
     struct lq_arena *const arena = session->diags->arena;
+    const struct lq_topology *const entries = lq_v2_part(lq_whole(about->plan));
     struct lq_map deleted = {.arena = arena};
 
     for (size_t i = 0; i < steps->items.count; ++i) {
@@ -240,13 +241,15 @@ static enum lq_status check_entries(struct lq_session *session,
             lq_map_keep(&deleted, step->name, step);
         }
     }
-    if (!about->deletes_own_policies || deleted.count == 0) {
+    if (deleted.count == 0 || entries->logical_count == 0 ||
+        !(about->policies ||
+          entries->logicals->entry->deployment.has_policies)) {
         return lq_arena_status(arena, LQ_OK);
     }
     const struct lq_live after =
         lq_live_without_policies(about->live, &deleted, arena);
-    const char *const queue = lq_find_newly_unprotected(
-        lq_v2_part(lq_whole(about->plan)), 0, about->live, &after, arena);
+    const char *const queue =
+        lq_find_newly_unprotected(entries, 0, about->live, &after, arena);
 
     return queue
                ? lq_session_refuse(

@@ -402,11 +402,6 @@ prune_case(struct lilyq *run, const struct lilyq_steps_options *options,
 
     return (struct lq_prune_case){
         .prunes_entries = prunes_entries,
-        .deletes_own_policies =
-            run->migrate_policies ||
-            (!run->wanted.definitions.skip_policies && run->wanted.config &&
-             lq_allows_policies(
-                 lq_config_section(run->wanted.config, LQ_BROKER_KEY_policies))),
         .accepting = prunes_entries && lq_session_plan(run)
                          ? lq_accepting_entries(&run->wanted, &run->arena)
                          : (struct lq_map){0},
@@ -466,6 +461,12 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
     struct lq_prune_case prune = prune_case(run, options, true);
     prune.policies =
         run->migrate_policies ? &run->migrate_policy_options : NULL;
+    /* without options, the entries may have had policies before */
+    prune.deletes_own_policies =
+        prune.policies ||
+        (!run->wanted.definitions.skip_policies && run->wanted.config &&
+         lq_allows_policies(
+             lq_config_section(run->wanted.config, LQ_BROKER_KEY_policies)));
     const struct lilyq_source source = {.connection = connection,
                                         .policies = prune.policies};
     const struct lilyq_apply_options applied = {

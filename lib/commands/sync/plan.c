@@ -648,8 +648,9 @@ static bool has_unneeded_policy(const struct lq_steps_run *run,
     }
     const struct lq_live after =
         lq_live_with_policies(live, written.items, written.count, &scratch);
-    const size_t count =
-        lq_unneeded_policies(vhost->plan, live, &after, &scratch).count;
+    const size_t count = lq_unneeded_policies(vhost->plan, live, &after,
+                                              run->prune->owns_vhost, &scratch)
+                             .count;
 
     lq_arena_free(&scratch);
     return count > 0;

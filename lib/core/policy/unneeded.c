@@ -133,7 +133,7 @@ static bool is_of_plan(const struct lq_topology *files,
 struct lq_array lq_unneeded_policies(const struct lq_topology *plan,
                                      const struct lq_live *before,
                                      const struct lq_live *after,
-                                     struct lq_arena *arena)
+                                     bool owns_vhost, struct lq_arena *arena)
 {
     static const struct lq_topology no_plan;
     const struct lq_topology *const files = lq_whole(plan);
@@ -153,7 +153,7 @@ struct lq_array lq_unneeded_policies(const struct lq_topology *plan,
             was_needed = find_needed(&no_plan, before, arena);
         }
         if (lq_map_get(&was_needed, policy->name) ||
-            (!plan->only && is_of_plan(files, after, policy))) {
+            (!plan->only && (owns_vhost || is_of_plan(files, after, policy)))) {
             lq_array_add(&names, &policy->name, arena);
         }
     }

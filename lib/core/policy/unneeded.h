@@ -11,14 +11,14 @@ bool lq_has_own_policy(const struct lq_live *live);
  * The names of lilyq's policies that a run with `plan` may delete once it has
  * turned `before` into `after`: an entry policy that matches no queue, and a
  * former policy that is in force for none. A planned queue counts even if it is
- * missing. Another team may be about to declare the queues of its policy, so
- * the run must have ended the need, or the policy must be known as the plan's.
- * A lack of memory is noted in `arena`.
+ * missing. Unless the run `owns_vhost`, another team may be about to declare
+ * the queues of its policy, so the run must have ended the need, or the policy
+ * must be known as the plan's. A lack of memory is noted in `arena`.
  */
 struct lq_array lq_unneeded_policies(const struct lq_topology *plan,
                                      const struct lq_live *before,
                                      const struct lq_live *after,
-                                     struct lq_arena *arena);
+                                     bool owns_vhost, struct lq_arena *arena);
 
 /*
  * The set of the names of the policies that may be in force for a queue that

@@ -337,8 +337,8 @@ static void plan_deletions(struct world *world, struct run *run)
     }
     const struct lq_live after = read_broker(world);
 
-    run->unneeded =
-        lq_unneeded_policies(&run->file->plan, &before, &after, world->arena);
+    run->unneeded = lq_unneeded_policies(&run->file->plan, &before, &after,
+                                         false, world->arena);
     run->next = 0;
     tell(world, are_empty ? "  read, and delete unplanned queues" : "  read");
 }

@@ -16,6 +16,7 @@ struct row {
     const char *listed_by_other;
     const char *forgotten;
     bool has_only;
+    bool owns_vhost;
 };
 
 /* `limit` is the number of allocations that succeed in the search. */
@@ -40,7 +41,8 @@ static struct lq_array unneeded(struct fixture *fixture, const struct row *row,
     list_policy(&after, "shop", row->listed);
     list_policy(&after, "post", row->listed_by_other);
     limit_memory(arena, limit);
-    return lq_unneeded_policies(&files, &before, &after, arena);
+    return lq_unneeded_policies(&files, &before, &after, row->owns_vhost,
+                                arena);
 }
 
 static void check(struct fixture *fixture, const struct row *rows, size_t count)
@@ -69,6 +71,7 @@ static void deletes_an_entry_policy_with_the_last_queue(void **state)
         /* another run may be about to declare the queues */
         {OF_Q, .unneeded = ""},
         {OF_Q, Q_DLQ, .listed = Q_DLQ},
+        {OF_Q, Q_DLQ, .owns_vhost = true},
         {OF_Q, "", .listed = Q_DLQ, .has_only = true},
         /* it is not this run's to delete */
         {OF_Q, "", .before = "k q", .listed_by_other = Q_DLQ},
