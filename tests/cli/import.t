@@ -517,7 +517,10 @@ all_keys=(--priority 5 --dlq-delivery-limit 900 --dlq-retention 36h)
 all_lines=$'policy_priority = 5\ndlq_delivery_limit = 900\ndlq_retention = 36h'
 deployed . "${all_keys[@]}"
 carries 'entry policies' 0 "$all_lines"
-deployed '.policies[].name |= sub("lilyq-(?<kind>.*?):.*"; "lilyq-shop-\(.kind)")' "${all_keys[@]}"
+# Gives a policy a pattern of the form that the former policies had.
+as_list='.pattern |= "^(\(.[1:-2]))\\z"'
+deployed '.policies[].name |= sub("lilyq-(?<kind>.*?):.*"; "lilyq-shop-\(.kind)")
+    | .policies[] |= ('"$as_list)" "${all_keys[@]}"
 carries 'former policies' 0 "$all_lines"
 deployed '.policies += [all(4; {"max-length": 99999})]' "${all_keys[@]}"
 carries 'a displaced policy' 0 "$all_lines"
@@ -527,7 +530,8 @@ deployed '.policies[] |= (.priority = 5 | .definition["message-ttl"] = 86400000)
 carries 'a repeated policy' 3 ''
 has "$err" "by policy 'all', plan does not set it" 'whose TTL is drift, and no retention'
 deployed '.policies += (.policies | map(select(.name | test("dlq")) | .name = "lilyq-dlq"
-    | .definition["message-ttl"] = 1000)) | (.policies[] | select(.name | test("dlq:"))).priority = 1'
+    | '"$as_list"' | .definition["message-ttl"] = 1000))
+    | (.policies[] | select(.name | test("dlq:"))).priority = 1'
 carries 'an outranked former policy' 0 ''
 
 deployed 'del(.policies[] | select(.name | test("dlq-classic")))' --dlq-retention 7d

@@ -8,6 +8,7 @@ those of documents that are put in PUTS; "pages" answers as page() does.
 """
 
 import gzip
+import json
 import socket
 import ssl
 import sys
@@ -150,11 +151,14 @@ def read_request(stream):
 
 
 def page(path):
-    """A page of queues from the file "statistics-N" or "totals-N"."""
+    """A page of queues from the file "statistics-N" or "totals-N"; unpaged, its items."""
     query = urllib.parse.parse_qs(path.partition(b"?")[2].decode())
     kind = "totals" if "disable_stats" in query else "statistics"
     with open(f"{kind}-{query.get('page', [1])[0]}", "rb") as file:
-        return answer(b"200 OK", file.read())
+        body = file.read()
+    if "page" not in query:
+        body = json.dumps(json.loads(body)["items"]).encode()
+    return answer(b"200 OK", body)
 
 
 # What the mode "flaky" answers first.
