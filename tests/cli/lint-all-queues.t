@@ -277,6 +277,15 @@ is "$status $(jq -c '[.findings[] | .code, .queue]' "$out_file")" \
     "3 $(jq -c '[.findings[] | .code, .queue]' first.json)" 'the file may be the input'
 run "$lilyq" lint rabbit.json --fail-on error --ignore LQ040,LQ048
 like "$status $out" '^0 rabbit.json:[0-9]+' 'findings then have lines, and can be accepted'
+cp rabbit.json before.json
+lint -o json
+has "$(jq -r '.findings[] | select(.code == "LQ040").advice' "$out_file")" \
+    'a copy of the policy without that key' "the advice keeps a policy's other settings in force"
+edit '.policies += [.policies[0] | .name = "copy" | .priority += 1 | del(.definition.expires)]'
+lint -o json
+is "$(jq -c '[.findings[].code | select(. == "LQ040" or . == "LQ048")]' "$out_file")" \
+    '["LQ048"]' 'and ends the finding'
+mv before.json rabbit.json
 "$lilyq" init | sed '/^owner/a policies = no' >quorum.ini
 run "$lilyq" lint rabbit.json quorum.ini -o junit
 like "$out" 'LQ016:.*LQ048:' 'entries beside it are checked too'

@@ -247,7 +247,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         ROW("LQ035", "policy-in-force", WARNING, BROKER,
             "a policy or operator policy overrides what the entry says, so "
             "that publishes are refused or deliveries delayed",
-            "correct the policy or its pattern, or change the entry to match"),
+            "correct the policy, or change the entry to match"),
     [LQ_LINT_FOREIGN_BINDING] =
         ROW("LQ036", "foreign-binding", WARNING, BROKER,
             "a binding that is not in the plan gives others a copy of each "
@@ -281,7 +281,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
         "LQ040", "policy-deletes", ERROR, BROKER,
         "a policy or operator policy has the broker delete the queue with its "
         "messages, or delete, drop or expire messages that the entry keeps",
-        "correct the policy or its pattern, or change the entry to match"),
+        "correct the policy, or change the entry to match"),
     [LQ_LINT_TRANSIENT_LETTER] = ROW(
         "LQ041", "transient-letter", NOTE, COMMON,
         "a message whose headers the framework refuses becomes a dead letter "

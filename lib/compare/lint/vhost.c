@@ -27,7 +27,7 @@ static const char *const advice[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_BYTES_BELOW_MESSAGE] =
         "raise the limit, which is a number of bytes",
     [LQ_LINT_POLICY_IN_FORCE] =
-        "correct the policy or its pattern, or change the argument to match",
+        "correct the policy, or change the argument to match",
     [LQ_LINT_LOSS_FULL_DLQ] =
         ("use a quorum queue with at-least-once dead-lettering, or keep the "
          "dead-letter queue far below its length limit"),
@@ -37,7 +37,8 @@ static const char *const advice[LQ_LINT_CODE_COUNT] = {
          "dead-letter queue with a policy"),
     [LQ_LINT_IGNORE_UNUSED] = "remove the option, or correct the queue name",
     [LQ_LINT_POLICY_DELETES] =
-        "remove the key from the policy, or keep the policy off this queue",
+        ("remove the key from the policy, or give this queue a copy of the "
+         "policy without that key and with a higher priority"),
 };
 
 static void parse_line(const char *line, struct lq_diags *diags,
