@@ -88,7 +88,7 @@ def held_dead_letters_are_counted_and_replayed(test):
     assert "HELD" in test.run(plan, "dlq", "list", "--fail-above", "15", status=3).stdout
     test.run(plan, "dlq", "list", "--all-queues", "--fail-above", "15", status=3)
     test.run(plan, "dlq", "list", "--fail-above", "16")
-    assert "are held" in test.run(plan, "diff").stdout
+    broker.wait_until(lambda: "are held" in test.run(plan, "diff").stdout, "diff notes them")
     replay = ("dlq", "replay", "--yes", "--allow-refused", "--allow-no-consumer")
     # With rounds this short, a read of their own dead-letter queue would release the held messages.
     result = test.run(plan, *replay, "--dlq", "other.dlq.v2", "--to-queue", "jobs", status=4)
