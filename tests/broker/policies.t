@@ -192,8 +192,8 @@ before
 harden --dlq-retention 7d --priority 4 "$input" -o json
 exits 4 'a tie between two policies to repeat is a conflict'
 is "$(jq -c '.ending' "$out_file")" '"conflict"' 'by the report'
-like "$err" "policy '(strict|rival)' may be in force or not.*give different priorities" \
-    'which names one, and a remedy'
+like "$err" "policy '(strict|rival)' ties with '(strict|rival)'.*give them different priorities" \
+    'which names both, and a remedy'
 valid 'in a report as its schema says'
 is_as_before 'and nothing is written'
 harden --dlq-retention 7d --priority 4 --dry-run "$input"

@@ -69,6 +69,11 @@ def full_queues_get_their_policies_from(test, command, owner):
     codes = {finding["code"] for finding in json.loads(result.stdout)["findings"]
              if finding["kind"] != "note"}
     assert codes == {"own-policy-missing"}, result.stdout
+    # Under a policy, the main queue would hold every further dead letter.
+    result = test.run(text, *command.split(), status=program.REFUSED)
+    assert f"'{ENTRY.dlq}' is full" in result.stderr, result
+    assert not test.vhost.topology().policies
+    assert sorted(test.take(ENTRY.dlq)) == held.pop(ENTRY.dlq)
     test.run(text, *command.split())
     broker.wait_until(lambda: policies_are_in_force(test), "the policies are in force")
     test.run(text, "diff")

@@ -205,8 +205,10 @@ if at_least 4.0; then
     api PUT "policies/$vhost/top" '{"pattern": ".", "priority": 9999, "definition": {"max-length": 900}}'
     on_broker lint lilyq.ini
     has "$out" LQ001 'lint warns of retries that a full classic queue loses'
-    has "$out" LQ002 "and of a quorum queue where lilyq's policy is outranked"
+    hasnt "$out" LQ002 "but not of a quorum queue, since apply repeats the policy above lilyq's"
     hasnt "$out" 'policies = yes' 'without that advice either'
+    compare lilyq.ini
+    like "$status $out" '^3 .*lilyq-at-least-once:work' 'until then, the quorum queue has drift'
 fi
 
 # keep NAME PATTERN: sets a policy as migrate does for a queue that has to wait
