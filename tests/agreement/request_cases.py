@@ -169,9 +169,9 @@ def quorum_queues_are_listed_twice(test):
         paths = re.findall(r"GET /api/(\S+) HTTP", b"".join(sent).decode())
         return [path for path in paths if kind_of(path) == COUNT_LIST]
 
-    lists_of_diff()  # waits until the statistics have the limits of the policies
-    lists = lists_of_diff()
-    assert len(lists) == 2, lists
+    # The first run is before the new queues have statistics, unless the machine is slow.
+    for lists in lists_of_diff(), lists_of_diff():
+        assert len(lists) == 2, lists
 
 
 def many_new_policies_are_all_set(test, loses_a_write):

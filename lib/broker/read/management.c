@@ -307,6 +307,8 @@ static void ask_leaders(struct api *api, const struct lq_live_wants *wants)
     }
     if (!lq_live_has(api->live, LQ_LIVE_HAS_FIGURES)) {
         try(api, &figures_and_limits);
+        api->live->has_reported_limits =
+            lq_live_has(api->live, LQ_LIVE_HAS_FIGURES);
     }
     if (api->live->has_unlisted) {
         ask_for_unlisted(api);

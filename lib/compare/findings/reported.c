@@ -57,6 +57,7 @@ enum lq_status lq_diff_reported(struct lq_management *management,
     struct lq_arena *const arena = diags->arena;
     const uint64_t until = lq_now_millis() + STALE_MILLIS;
     struct lq_map limits = live->reported_limits;
+    bool must_ask = !live->has_reported_limits;
     struct lq_policies policies;
     const struct lq_diff before = *diff;
 
@@ -70,7 +71,7 @@ enum lq_status lq_diff_reported(struct lq_management *management,
         const bool is_last = lq_now_millis() >= until;
 
         *diff = before;
-        if (limits.count == 0) {
+        if (must_ask) {
             lq_map_init(&limits, arena);
             status = ask_limits(management, live->vhost, &limits);
         }
@@ -85,7 +86,7 @@ enum lq_status lq_diff_reported(struct lq_management *management,
             break;
         }
         (void)poll(NULL, 0, POLL_MILLIS);
-        lq_map_init(&limits, arena);
+        must_ask = true;
     }
     return lq_arena_status(
         arena, status == LQ_OK ? lq_diff_order(plan, arena, diff) : status);

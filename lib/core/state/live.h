@@ -191,6 +191,7 @@ struct lq_live {
     struct lq_array lists;   /* struct lq_owner_list *: see state/owners.h */
     /* int64_t by queue: the delivery limit in its statistics; -1: no limit */
     struct lq_map reported_limits;
+    bool has_reported_limits; /* they were asked for; a new queue has none */
     struct lq_map exchange_index;
     struct lq_map queue_index;
     struct lq_map binding_index; /* the first one to each queue */
