@@ -106,7 +106,7 @@ static const char *note_text(struct lq_arena *arena, const struct lq_stock *row)
         return "missing: run 'lilyq apply'";
     }
     if (row->held.value > 0) {
-        return "held messages arrive within 6 min, once there is room";
+        return "held messages arrive some minutes after there is room";
     }
     if (row->refusal) {
         return row->refusal;

@@ -358,7 +358,7 @@ static const char *delay_clause(const struct lq_dlq_job *job,
     if (target->dead_letters > 0) {
         return lq_format(arena_of(job),
                          "; it holds %s for its dead-letter queue, which leave "
-                         "within 6 min once there is room",
+                         "some minutes after there is room",
                          counted(job, target->dead_letters));
     }
     if (!source || source->due_millis == LQ_NEVER) {

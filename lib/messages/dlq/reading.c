@@ -212,8 +212,8 @@ enum lq_status lq_reading_warn_of_held(struct lq_session *session,
 
         if (held > 0) {
             lq_warning(session->diags, NULL,
-                       "queue '%s' holds %s%s for queue '%s', to arrive within "
-                       "6 min once there is room",
+                       "queue '%s' holds %s%s for queue '%s', to arrive some "
+                       "minutes after there is room",
                        name, limits.has_delayed_retry ? "up to " : "",
                        lq_counted(session->diags->arena, held, "more message"),
                        queue);
