@@ -9,9 +9,6 @@
 #include "input.h"
 #include "secret.h"
 
-/* The longest message-ttl, in whole days. */
-#define RETENTION_MAX_DAYS 49
-
 const struct option_row option_policies = {
     .name = "policies",
     .help = "include the entries' policies despite [broker] policies = no, "
@@ -83,8 +80,8 @@ enum exit_code policy_options_read(const struct invocation *invocation,
     if (!options_agree(invocation, &option_policies, &option_no_policies) ||
         !option_version_text(invocation, &option_broker_version,
                              &out->broker_version) ||
-        !option_duration(invocation, &option_dlq_retention, RETENTION_MAX_DAYS,
-                         &millis)) {
+        !option_duration(invocation, &option_dlq_retention,
+                         LQ_RETENTION_MAX_DAYS, &millis)) {
         return EXIT_INVALID;
     }
     out->dlq_retention_seconds = (unsigned)(millis / 1000);
@@ -122,8 +119,7 @@ static const char *store_key(const struct option_row *option, const char *text,
     } else if (option == &option_dlq_retention) {
         /* a unit is required: seconds read as milliseconds would drop messages
          */
-        if (!lq_parse_span(text, RETENTION_MAX_DAYS * UINT64_C(86400000),
-                           &number) ||
+        if (!lq_parse_span(text, LQ_RETENTION_MAX_MILLIS, &number) ||
             number % 1000 != 0) {
             return "whole seconds with a unit, such as 12h or 7d, up to 49d";
         }
@@ -258,7 +254,7 @@ enum exit_code policy_options_settle(struct invocation *invocation,
     }
     /* saved steps have the option if their dry run had the default policies */
     if (!is_asked && option_named(invocation, "steps")) {
-        return EXIT_DONE;
+        return option_set(invocation, LILYQ_OPTION_DEFAULT_POLICIES, true);
     }
     code = policy_options_complete(invocation, read);
     if (is_asked || has_any(invocation, read) || finds_former(invocation)) {

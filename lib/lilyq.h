@@ -283,8 +283,9 @@ enum lilyq_option {
     LILYQ_OPTION_ENTRIES_ONLY,
     /* 0 or 1: the caller passes policy options if the entries need policies,
      * and not on request. A policy of a definitions file that differs is then a
-     * conflict all the same. Without policy options, lilyq_diff() still finds a
-     * former retention. Set it before lilyq_set_migrate_policies() */
+     * conflict all the same. Without policy options, a comparison still finds a
+     * retention that has left the files, and a deployment ends it. Set it
+     * before lilyq_set_migrate_policies() */
     LILYQ_OPTION_DEFAULT_POLICIES,
     /* text, for lilyq_plan(): lines with the paths of files that are not
      * loaded. Each that is part of the loaded topology is an error; an export

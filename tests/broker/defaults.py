@@ -36,13 +36,15 @@ class Team:
         self.file = self.directory / "lilyq.ini"
         self.user = broker.setting("USER")
         self.has_api = True
+        self.variables = {}
         if text:
             self.file.write_text(text)
 
     def run(self, *arguments, status=0):
         """Run a command, and check its exit status. Its messages are joined into one line."""
         address = f"{broker.HOST}:{broker.setting('PORT')}"
-        environment = {**os.environ, "LILYQ_PASSWORD": broker.setting("PASSWORD"),
+        environment = {**os.environ, **self.variables,
+                       "LILYQ_PASSWORD": broker.setting("PASSWORD"),
                        "LILYQ_URL": f"amqp://{self.user}@{address}/{self.vhost.name}"}
         if self.has_api:
             environment["LILYQ_MANAGEMENT_URL"] = (
@@ -247,17 +249,103 @@ def the_last_quorum_entry_takes_its_policies_along(test):
     assert test.take() == [0, 1, 2]
 
 
-def a_retention_that_leaves_classic_entries_is_drift(test):
-    team = Team(test, text=entry("jobs") + "[broker]\ndlq_retention = 1d\n")
+def patterns(test):
+    return {each["name"]: each["pattern"]
+            for each in broker.api("GET", f"policies/{test.vhost.name}")}
+
+
+def a_retention_that_leaves_classic_entries_ends(test, keys, way):
+    team = Team(test, text=f"{entry('jobs')}[broker]\n{keys}dlq_retention = 1d\n")
     team.run("apply")
     team.run("diff")
     team.edit("dlq_retention = 1d\n", "")
-    assert "drift remains: policy 'lilyq-dlq-classic:jobs'" in team.run("apply").stderr
-    team.run("sync", "--yes", status=DRIFT)
-    advice = re.search(r"sync deletes it with '([^']+)'", team.run("diff", status=DRIFT).stdout)
-    team.run("sync", "--yes", *advice[1].split())
+    assert "- policy 'lilyq-dlq-classic:jobs'" in team.run("diff", status=DRIFT).stdout
+    team.run("apply", "--dry-run", status=DRIFT)
+    WAYS[way](team)
+    assert patterns(test) == ({"lilyq-dlq-classic:jobs": "(?!)"} if way == "apply" else {})
     team.run("diff")
+    team.run("apply", "--dry-run")
+    by_sync(team)
     assert not policies(test)
+    team.run("diff")
+
+
+def an_ended_retention_comes_back(test):
+    team = Team(test, text=entry("jobs") + quorum("mail"))
+    for _ in range(2):
+        team.run("apply", "--dlq-retention", "1d")
+        assert entry_policies.in_force(test, "jobs.dlq.v2")[1] == {"message-ttl": 86400000}
+        team.run("apply", "--only", "jobs")
+        assert patterns(test)["lilyq-dlq-classic:jobs"] == "(?!)"
+        assert "message-ttl" in entry_policies.in_force(test, "mail.dlq.v2")[1]
+
+
+def the_end_of_a_retention_uncovers_no_shorter_one(test):
+    entry_policies.set_policy(test, "hour", "dlq", {"message-ttl": 3600000}, 0, "queues")
+    team = Team(test, text=entry("jobs") + "[broker]\ndlq_retention = 7d\n")
+    team.run("apply")
+    team.edit("dlq_retention = 7d\n", "")
+    assert "LQ040" in team.refusal(REFUSED)
+    assert entry_policies.in_force(test, "jobs.dlq.v2")[1] == {"message-ttl": 7 * 86400000}
+
+
+def by_apply(team):
+    assert "drift remains" not in team.run("apply").stderr
+
+
+def by_sync(team):
+    team.run("sync", "--yes")
+
+
+def by_saved_steps(team):
+    steps = team.run("sync", "--dry-run", "-o", "json", status=DRIFT).stdout
+    (team.directory / "steps.json").write_text(steps)
+    team.run("sync", "--steps", "steps.json")
+
+
+def by_sync_with_a_migration(team):
+    team.edit(r"(retention\.main_max_messages = ).*", r"\g<1>12345")
+    by_sync(team)
+
+
+WAYS = {"apply": by_apply, "sync": by_sync, "saved steps": by_saved_steps,
+        "a migration": by_sync_with_a_migration,
+        "--owns-vhost": lambda team: team.run("sync", "--yes", "--owns-vhost"),
+        "--only": lambda team: team.run("sync", "--yes", "--only", "jobs")}
+
+
+def a_run_without_policies_keeps_a_retention(test):
+    team = Team(test, text=entry("jobs") + "[broker]\ndlq_retention = 1d\n")
+    team.run("apply")
+    team.edit("dlq_retention = 1d\n", "")
+    team.run("apply", "--no-policies")
+    for keys in NO_POLICIES, "[broker]\nforget = lilyq-dlq-classic:jobs\n":
+        team.file.write_text(entry("jobs") + keys)
+        team.run("apply")
+    assert "message-ttl" in entry_policies.in_force(test, "jobs.dlq.v2")[1]
+
+
+def steps_without_policies_keep_a_wanted_retention(test):
+    team = Team(test, text=entry("jobs") + "[broker]\ndlq_retention = ${env:RETENTION}\n")
+    team.variables = {"RETENTION": "1d"}
+    team.run("apply")
+    team.file.write_text(team.file.read_text() + entry("mail"))
+    steps = json.loads(team.run("sync", "-n", "-o", "json", "--no-policies", status=DRIFT).stdout)
+    del steps["options"]["no-policies"]  # as in the steps of earlier releases
+    (team.directory / "steps.json").write_text(json.dumps(steps))
+    team.run("sync", "--steps", "steps.json")
+    assert "message-ttl" in entry_policies.in_force(test, "jobs.dlq.v2")[1]
+
+
+def a_policy_with_the_wanted_retention_is_no_error(test, keys, *options):
+    entry_policies.set_policy(test, "week", "dlq", {"message-ttl": 7 * 86400000}, 0, "queues")
+    team = Team(test, text=f"{entry('jobs')}[broker]\n{keys}")
+    team.variables = {"RETENTION": "7d"}
+    for command in ("apply",), ("diff",), ("sync", "--yes"):
+        team.run(*command, *options)
+    assert entry_policies.policy_names(test) == ["week"]
+    team.file.write_text(entry("jobs"))
+    assert "message-ttl" in team.run("diff", status=DRIFT).stdout
 
 
 def a_differing_policy_of_definitions_changes_only_on_request(test):
@@ -364,7 +452,14 @@ CASES = [
     (imported_definitions_are_in_sync_and_keep_dead_letters,),
     (an_entry_leaves_a_file_without_an_owner,),
     (the_last_quorum_entry_takes_its_policies_along,),
-    (a_retention_that_leaves_classic_entries_is_drift,),
+    *((a_retention_that_leaves_classic_entries_ends, keys, way)
+      for keys in ("", "owner = shop\n") for way in WAYS),
+    (an_ended_retention_comes_back,),
+    (the_end_of_a_retention_uncovers_no_shorter_one,),
+    (a_run_without_policies_keeps_a_retention,),
+    (steps_without_policies_keep_a_wanted_retention,),
+    (a_policy_with_the_wanted_retention_is_no_error, "", "--dlq-retention", "7d"),
+    (a_policy_with_the_wanted_retention_is_no_error, "dlq_retention = ${env:RETENTION}\n"),
     (an_entry_migrates_to_the_greatest_bounds,),
     (only_a_classic_entry_leaves_the_policies_of_others,),
     (saved_steps_of_classic_entries_take_a_policy_name,),

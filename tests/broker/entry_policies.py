@@ -32,10 +32,10 @@ def policy_path(test, name):
     return f"policies/{test.vhost.name}/{name}"
 
 
-def set_policy(test, name, pattern, definition, priority=0):
+def set_policy(test, name, pattern, definition, priority=0, apply_to="quorum_queues"):
     broker.api("PUT", policy_path(test, name), {
         "pattern": pattern, "definition": definition, "priority": priority,
-        "apply-to": "quorum_queues" if broker.version() >= (3, 12) else "queues"})
+        "apply-to": apply_to if broker.version() >= (3, 12) else "queues"})
 
 
 def define(test, *policies, **objects):
@@ -356,14 +356,14 @@ def the_last_entry_is_forgotten_with_its_policies(test):
     assert policy_names(test) == before
 
 
-def a_former_retention_ends_although_another_queue_needs_it(test):
+def a_former_retention_ends_although_another_queue_needs_it(test, *command):
     broker.api("PUT", policy_path(test, "lilyq-dlq-classic"), {
         "pattern": r"^((jobs|mail)\.dlq\.v2)\z", "apply-to": "queues",
         "definition": {"message-ttl": 7 * 86400000}})
     assert not policy_writes(test, RETENTION + "owner = shop\n" + entry() + entry("mail"), "apply")
     text = OWNER + "forget = mail\n" + entry()
     test.run(text, "diff", status=DRIFT)
-    test.run(text, "sync", "--yes")
+    test.run(text, *command)
     assert "message-ttl" not in in_force(test, "jobs.dlq.v2")[1]
     assert in_force(test, "mail.dlq.v2")[0] == "lilyq-dlq-classic"
 
@@ -393,6 +393,7 @@ CASES = [
     (a_repeated_route_is_set_after_its_binding,),
     (a_run_without_policies_names_an_outdated_one,),
     (the_last_entry_is_forgotten_with_its_policies,),
-    (a_former_retention_ends_although_another_queue_needs_it,),
+    (a_former_retention_ends_although_another_queue_needs_it, "apply"),
+    (a_former_retention_ends_although_another_queue_needs_it, "sync", "--yes"),
     (the_review_has_one_line_for_alike_policies,),
 ]

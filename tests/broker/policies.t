@@ -165,10 +165,10 @@ valid 'in a report as its schema says'
 is "$(api GET "policies/$vhost" | jq -c '[.[].priority] | unique')" '[4]' \
     'to what was asked for'
 harden "$input" --priority 4
-exits 0 'what is no longer wanted stays'
-like "$err" "policy 'lilyq-dlq-classic:[^']+' is no longer wanted, but stays in force until you delete it" \
-    'with a warning'
-is "$(api GET "policies/$vhost" | jq length)" "$count" 'and is not deleted'
+exits 0 'a run without the retention'
+is "$(api GET "policies/$vhost" | jq -c 'map(select(.definition."message-ttl").pattern) | unique')" \
+    '["(?!)"]' 'takes it off every queue'
+is "$(api GET "policies/$vhost" | jq length)" "$count" 'and deletes no policy'
 harden --priority 4 --dlq-retention 7d --dlq-delivery-limit 7 "$input"
 run "$lilyq" diff --no-policies --management-url "$management" --url "$url" "$input"
 exits 0 'diff takes no limit of deliveries for drift that was asked for'

@@ -18,13 +18,11 @@ def review(test, document, *options):
     return " ".join((result.stdout + result.stderr).split())
 
 
-def says_that_a_policy_stays_only_if_it_does(test, keys):
+def lists_the_policy_of_a_former_retention_once(test, keys):
     deploy(test, POLICIES + "dlq_retention = 7d\n" + entry(), owner=None)
-    edited = POLICIES + entry(**keys)
-    if not keys:
-        assert "stays in force until" in review(test, edited)
-    said = review(test, edited, "--owns-vhost")
-    assert "delete policy" in said and "stays in force" not in said, said
+    for options in (), ("--owns-vhost",):
+        said = review(test, POLICIES + entry(**keys), *options)
+        assert "delete policy" in said and "(?!)" not in said, said
 
 
 def blames_no_loss_of_retries_on_an_unbound_subscriber(test):
@@ -280,7 +278,7 @@ if __name__ == "__main__":
         *((warns_of_a_route_by_headers, kind) for kind in ("queue", "exchange")),
         *((warns_if_a_queue_loses_a_route, edit) for edit in ROUTES),
         *((warns_of_no_route_of_a_queue_that_leaves, backlog) for backlog in (0, 2)),
-        *((says_that_a_policy_stays_only_if_it_does, keys) for keys in ({}, REPLACED)),
+        *((lists_the_policy_of_a_former_retention_once, keys) for keys in ({}, REPLACED)),
         (blames_no_loss_of_retries_on_an_unbound_subscriber,),
         (warns_if_only_a_bounded_dead_letter_queue_is_left,),
         *((advises_a_restart_only_once_the_new_buckets_exist, keys) for keys in ({}, REPLACED)),

@@ -264,12 +264,16 @@ static enum lq_status guard_vhost(struct lq_apply_run *run,
     struct lq_apply_report *const report = job->topology.report;
     const struct lq_live *const migrated = lq_migrated(request, job->vhost);
     const struct lq_live *const live = migrated && migrated->arena ? migrated : &job->live;
+    const struct lq_policy_wants *wants = NULL;
     enum lq_status status = LQ_OK;
 
-    if (job->options.has_policies && !migrated) {
-        status = lq_policy_job_compare(
-            policies, plan,
-            request->options->policies ? &run->own_policies : NULL, live);
+    if (request->options->policies) {
+        wants = &run->own_policies;
+    } else if (job->options.live) {
+        wants = lq_classic_policy_wants(request->wanted, job->vhost, live);
+    }
+    if ((wants || job->options.has_policies) && !migrated) {
+        status = lq_policy_job_compare(policies, plan, wants, live);
     }
     if (status == LQ_OK && !migrated) {
         status = lq_policy_job_plan(policies, plan, live);

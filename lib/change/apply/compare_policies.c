@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/model/violations.h"
 #include "core/policy/during.h"
+#include "core/policy/unneeded.h"
 #include "core/policy/unprotected.h"
 #include "core/state/owners.h"
 #include "core/state/planned.h"
@@ -108,21 +109,26 @@ static void check_name(struct lq_policy_job *job, size_t index)
     }
 }
 
-/* Warns of a retention that has left the files, and that no sync would end. */
-static void warn_of_retentions(const struct lq_policy_job *job,
-                               const struct lq_topology *plan,
-                               const struct lq_live *live,
-                               const struct lq_own_policies *own)
+/*
+ * Adds the struct lq_policy that take each retention off its DLQs. Prune then
+ * deletes them, since they match no queue.
+ */
+static void end_retentions(const struct lq_topology *plan,
+                           const struct lq_live *live,
+                           const struct lq_map *index,
+                           const struct lq_own_policies *own,
+                           struct lq_array *ended)
 {
-    for (size_t i = 0; !job->deletes_unplanned && i < own->retentions.count;
-         ++i) {
+    for (size_t i = 0; i < own->retentions.count; ++i) {
         const char *const name = lq_array_pointer(&own->retentions, i);
+        const struct lq_live_policy *const present = lq_map_get(index, name);
 
-        if (!lq_owner_lists(live, plan->owner, LQ_LINE_POLICY, name)) {
-            lq_warning(job->diags, NULL,
-                       "policy '%s' is no longer wanted, but stays in force "
-                       "until you delete it",
-                       name);
+        if (present && lq_may_end_own_policy(lq_whole(plan), live, name)) {
+            struct lq_policy policy =
+                lq_planned_policy_of(present, index->arena);
+
+            policy.pattern = LQ_ENDED_PATTERN;
+            lq_array_add(ended, &policy, index->arena);
         }
     }
 }
@@ -162,15 +168,35 @@ static void check_other_entries(struct lq_policy_job *job,
     }
 }
 
+const struct lq_policy_wants *
+lq_classic_policy_wants(const struct lq_wanted *wanted,
+                        const struct lq_vhost *vhost,
+                        const struct lq_live *live)
+{
+    const struct lilyq_policy_options *const options =
+        lq_wanted_classic_options(wanted, vhost, live->arena);
+    struct lq_own_policies own = {0};
+
+    if (!options || !lq_has_own_policy(live)) {
+        return NULL;
+    }
+    const struct lq_policy_wants wants = {.priority = options->priority,
+                                          .keeps_defined = true};
+
+    lq_arena_note(live->arena, lq_own_policies_for(vhost->plan, &wants, live,
+                                                   live->arena, &own));
+    return own.count + own.retentions.count > 0
+               ? lq_clone(live->arena, &wants, sizeof(wants))
+               : NULL;
+}
+
 enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
                                      const struct lq_topology *plan,
                                      const struct lq_policy_wants *wants,
                                      const struct lq_live *live)
 {
     struct lq_arena *const arena = job->diags->arena;
-    const struct lq_array ended =
-        lq_ended_retirement_policies(plan, live, arena);
-    const size_t first = plan->policy_count + ended.count;
+    struct lq_array ended = lq_ended_retirement_policies(plan, live, arena);
     const struct lq_live future =
         lq_live_with_policies(live, plan->policies, plan->policy_count, arena);
     const struct lq_map index = lq_policy_index(live, arena);
@@ -188,7 +214,10 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
         learnt.earlier = job->earlier;
         learnt.broker = lq_version_of(live->version);
         status = lq_own_policies_for(plan, &learnt, live, arena, &own);
+        end_retentions(plan, live, &index, &own, &ended);
     }
+    const size_t first = plan->policy_count + ended.count;
+
     if (status == LQ_OK && first + own.count > 0 &&
         !lq_live_has(live, LQ_LIVE_HAS_POLICIES)) {
         lq_error(job->diags, NULL,
@@ -204,7 +233,6 @@ enum lq_status lq_policy_job_compare(struct lq_policy_job *job,
     if (status == LQ_OK && wants && lq_has_v2_part(plan)) {
         status = lq_own_policies_judge(&own, &future, job->diags,
                                        job->steps + first);
-        warn_of_retentions(job, plan, live, &own);
     }
     if (status != LQ_OK) {
         return status;

@@ -5,6 +5,7 @@
 #include "broker/client.h"
 #include "change/apply/write_order.h"
 #include "compare/records/records.h"
+#include "compare/vhosts/wanted.h"
 #include "core/model/outcome.h"
 #include "core/policy/conflict.h"
 #include "core/policy/own_policies.h"
@@ -35,6 +36,15 @@ struct lq_policy_job {
     struct lq_live
         after; /* with the plan; zeroed: they concern nothing that exists */
 };
+
+/*
+ * For a run without policy options: the wants of lq_wanted_classic_options() if
+ * a DLQ in `live` has a policy of lilyq's, or else NULL.
+ */
+const struct lq_policy_wants *
+lq_classic_policy_wants(const struct lq_wanted *wanted,
+                        const struct lq_vhost *vhost,
+                        const struct lq_live *live);
 
 /*
  * Finds out what setting the policies of the plan's definitions files, and then

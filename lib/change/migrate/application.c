@@ -139,7 +139,8 @@ static enum lq_status add_default_type(const struct lq_migrate_job *job)
             : lq_delay_search_ask(job->session, job->vhost->all, former,
                                   &handover->delay_search);
 
-    if (status == LQ_OK && job->vhost->name && !job->lists_default_type) {
+    if (status == LQ_OK && job->vhost->name &&
+        !lq_wanted_lists_default_type(job->wanted, job->vhost->name)) {
         review_default_type(job, handover);
     }
     for (size_t i = 0; i < items->count; ++i) {

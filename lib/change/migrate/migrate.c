@@ -51,13 +51,17 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
     const struct lq_live *const live = &job->session->live;
     struct lq_arena *const arena = live->arena;
     struct lq_array written = {.item_size = sizeof(struct lq_policy)};
+    const struct lq_policy_wants *const wants =
+        job->request->policies
+            ? job->request->policies
+            : lq_classic_policy_wants(job->wanted, job->vhost, live);
 
     job->future = *live;
     /* in a sync, the checks of apply give this warning */
     if (!job->request->policies && !job->request->syncs) {
         lq_warn_unprotected(plan, live, job->session->diags);
     }
-    if (!job->request->policies && plan->policy_count == 0) {
+    if (!wants && plan->policy_count == 0) {
         return LQ_OK;
     }
     job->policies =
@@ -66,8 +70,8 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
                                .is_sync = job->request->syncs,
                                .diags = job->session->diags,
                                .client = job->session->client};
-    enum lq_status status = lq_policy_job_compare(&job->policies, plan,
-                                                  job->request->policies, live);
+    enum lq_status status =
+        lq_policy_job_compare(&job->policies, plan, wants, live);
     if (status == LQ_OK) {
         status = lq_policy_job_plan(&job->policies, plan, live);
     }

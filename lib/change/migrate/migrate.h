@@ -39,10 +39,10 @@ struct lq_migrate_job {
     /* Set by the caller, who zeroes the rest. */
     const struct lq_migrate_request *request;
     struct lq_session *session; /* with figures in its `live` */
+    const struct lq_wanted *wanted;
     const struct lq_vhost *vhost;
-    const char *holder;      /* of the locks; NULL: it takes none */
-    struct lq_steps *steps;  /* an empty list, which gets the steps */
-    bool lists_default_type; /* a record of the whole file has it */
+    const char *holder;     /* of the locks; NULL: it takes none */
+    struct lq_steps *steps; /* an empty list, which gets the steps */
     /* Set by lq_migrate_check(). */
     struct lq_disk_needs disk;
     size_t extras; /* as in struct lilyq_steps_report */

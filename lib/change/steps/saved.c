@@ -372,13 +372,24 @@ static bool is_missed(const struct lq_changes *changes,
            is_same(then->before, lq_changes_present(changes, name, id));
 }
 
-/* lilyq's interim policies and anchors depend on progress and backlogs. */
+/* Whether a change only takes a policy of lilyq's off its queues. */
+static bool ends_own_policy(const struct lq_change *change)
+{
+    return lq_name_is_own_policy(change->name) &&
+           lq_json_text_is(change->after, "pattern", LQ_ENDED_PATTERN);
+}
+
+/*
+ * lilyq's interim policies and anchors depend on progress and backlogs. The end
+ * of a policy is listed as its deletion, which a later part of the run makes.
+ */
 static bool is_compared(const struct lq_change *change)
 {
     return change->action != LQ_ACTION_KEEP &&
            !lq_json_text_is(change->after, "routing_key", LQ_ANCHOR_KEY) &&
            !(lq_str_equal(change->kind, "policy") &&
              (lq_name_is_interim_policy(change->name) ||
+              ends_own_policy(change) ||
               (!change->after &&
                lq_has_prefix(change->name, LQ_FORMER_POLICY_PREFIX))));
 }

@@ -106,6 +106,8 @@ enum lilyq_status lilyq_apply(struct lilyq *run,
     static const struct lilyq_apply_options no_options;
     const struct lq_apply_request request = lq_session_apply_request(
         run, connection, options ? options : &no_options, hooks);
+
+    lq_wanted_take_options(&run->wanted, request.options->policies);
     const enum lq_status status =
         lq_session_plan(run)
             ? lq_apply(&request, &run->diags, &run->report)

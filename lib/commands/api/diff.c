@@ -60,6 +60,7 @@ enum lilyq_status lilyq_diff(struct lilyq *run,
     *out = (struct lilyq_drift){.source = NULL};
     run->commands.count = 0;
     run->compared = false;
+    lq_wanted_take_options(&run->wanted, source->policies);
     if (!lq_session_plan(run)) {
         status = lq_session_misuse(run, "there is no plan to compare");
     } else if (!source->connection + !source->definitions + !source->earlier !=

@@ -20,6 +20,8 @@ enum lilyq_status lilyq_lint(struct lilyq *run,
                        lq_option_number(run, LILYQ_OPTION_LINT_ERRORS),
         .accepted = lq_option_text(run, LILYQ_OPTION_LINT_IGNORE),
         .diags = &run->diags};
+
+    lq_wanted_take_options(&run->wanted, request.options->policies);
     const enum lq_status status = lq_lint_input(&request, &run->lint);
 
     run->linted = status == LQ_OK;

@@ -76,6 +76,7 @@ static enum lq_status rehearse(struct lilyq *run,
                  "give its URL with '--management-url', or as "
                  "'management_url' in [broker] of lilyq.ini");
     }
+    lq_wanted_take_options(&run->wanted, options->policies);
     status = live ? lq_client_open(connection, hooks, &run->diags,
                                    &rehearsal->client)
                   : LQ_NOMEM;

@@ -99,6 +99,9 @@ static enum lq_status read_request(struct lilyq *run, struct lq_steps_run *job,
                           &run->diags, &job->consent));
     if (job->migrate) {
         job->migrate->policies = run->migrate_policies;
+        lq_wanted_take_options(&run->wanted, run->migrate_policies
+                                                 ? &run->migrate_policy_options
+                                                 : NULL);
         job->migrate->publishers_stopped =
             lq_option_number(run, LILYQ_OPTION_PUBLISHERS_STOPPED);
         job->migrate->hold_command =

@@ -118,19 +118,6 @@ static void drop_undefined(struct lq_diff *diff, struct lq_arena *arena)
     lq_diff_remove(diff, LQ_VERDICT_UNSAID, NULL, arena);
 }
 
-/*
- * Classic entries need no policies, so a run may compare none. It must still
- * find a retention that has left the files, and goes on deleting dead letters.
- */
-static bool seeks_former_retention(const struct vhost_diff *job)
-{
-    const struct lq_topology *const entries = job->vhost->entries;
-
-    return job->request->wanted->default_policies &&
-           entries->logical_count > 0 && !lq_has_quorum_dlq(entries) &&
-           entries->logicals->entry->deployment.has_policies;
-}
-
 /* Compares with `live`, from whichever source. */
 static enum lq_status compare_live(struct vhost_diff *job)
 {
@@ -139,12 +126,13 @@ static enum lq_status compare_live(struct vhost_diff *job)
     const struct lq_live *const live = &job->live;
     struct lq_arena *const arena = job->diags->arena;
     const struct lq_own_policies *own = NULL;
-    static const struct lilyq_policy_options defaults;
 
     add_reverts(job);
     enum lq_status status = lq_own_policies_on(
         job->vhost->plan, live,
-        !policies && seeks_former_retention(job) ? &defaults : policies,
+        policies ? policies
+                 : lq_wanted_classic_options(job->request->wanted, job->vhost,
+                                             arena),
         job->diags, &own);
 
     job->drift.lacks_policies = !policies &&

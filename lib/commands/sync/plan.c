@@ -316,14 +316,12 @@ static enum lq_status plan_deletions(struct lq_steps_run *run,
 static enum lq_status plan_migration(struct lq_steps_run *run,
                                      struct lq_run_part *part)
 {
-    *part->migration = (struct lq_migrate_job){
-        .request = run->migrate,
-        .session = &part->session,
-        .vhost = &part->vhost,
-        .holder = lq_run_holder(run),
-        .steps = &part->steps,
-        .lists_default_type =
-            lq_wanted_lists_default_type(&run->wanted, part->vhost.name)};
+    *part->migration = (struct lq_migrate_job){.request = run->migrate,
+                                               .session = &part->session,
+                                               .wanted = &run->wanted,
+                                               .vhost = &part->vhost,
+                                               .holder = lq_run_holder(run),
+                                               .steps = &part->steps};
     enum lq_status status = lq_run_hide_first_shovels(run, part);
 
     /* in a sync, the checks of apply give this warning */

@@ -293,9 +293,7 @@ static const struct finding_row rows[] = {
                                  "update with apply"},
     [LQ_OWN_POLICY_ORPHANED] =
         {"own-policy-orphaned", EXTRA,
-         "the policy stays in force: pass the options that it was set with, or "
-         "if no other topology shares the vhost, sync deletes it with "
-         "'--policies --owns-vhost'"},
+         "apply or sync ends this retention; to keep it, set 'dlq_retention'"},
     [LQ_OWN_POLICY_SHADOWED] =
         {"own-policy-shadowed", SHADOWED,
          "only one policy is in force for a queue"},

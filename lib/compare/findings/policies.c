@@ -198,8 +198,8 @@ void lq_change_own_policies(const struct lq_own_policies *before,
         if (!lq_map_get(&wanted, before->list[i].name)) {
             begin(&checker, before->list[i].name);
             checker.differ.about.advice = 
-                "the policy stays on the broker: delete it by hand, unless the "
-                "review of sync lists it";
+                "the policy stays on the broker, unless the review of sync "
+                "lists it; if its entry stays, apply ends its retention";
             lq_differ_add(&checker.differ, LQ_OWN_POLICY_ORPHANED);
         }
     }

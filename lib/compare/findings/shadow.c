@@ -6,7 +6,7 @@
 #include "core/model/arguments.h"
 #include "core/model/names.h"
 #include "core/model/removal.h"
-#include "core/policy/own_names.h"
+#include "core/policy/own_policies.h"
 #include "core/policy/settings.h"
 #include "core/routing/naming.h"
 #include "core/state/planned.h"
@@ -34,10 +34,13 @@ static bool is_own(const struct lq_queue_facts *facts,
     if (!logical || value->number <= 0) {
         return false;
     }
-    return (uint64_t)value->number ==
-           (lq_str_equal(value->value->key, "message-ttl")
-                ? logical->entry->deployment.dlq_retention_millis
-                : logical->entry->deployment.dlq_delivery_limit);
+    const struct lq_entry_deployment *const wanted = &logical->entry->deployment;
+
+    if (lq_str_equal(value->value->key, "message-ttl")) {
+        return (uint64_t)value->number == wanted->dlq_retention_millis;
+    }
+    return value->number == LQ_HIGH_DELIVERY_LIMIT ||
+           (uint64_t)value->number == wanted->dlq_delivery_limit;
 }
 
 static bool is_foreign(const struct lq_queue_facts *facts,

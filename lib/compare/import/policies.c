@@ -2,6 +2,7 @@
 
 #include "compare/import/entry.h"
 #include "compare/import/harm.h"
+#include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/policy/meeting.h"
@@ -9,7 +10,6 @@
 
 #include <math.h>
 
-#define RETENTION_MAX_MILLIS (INT64_C(49) * 24 * 3600 * 1000)
 #define SEPARATE "; import them into separate files with '--queue'"
 
 /* A key of the DLQs' policies, over all entries. */
@@ -208,7 +208,7 @@ void lq_import_policies(struct lq_import *import)
     const int64_t millis =
         settle(import, &evidence.retention, "dlq_retention", span);
 
-    if (millis % 1000 == 0 && millis <= RETENTION_MAX_MILLIS) {
+    if (millis % 1000 == 0 && millis <= LQ_RETENTION_MAX_MILLIS) {
         import->policies.dlq_retention_seconds = (unsigned)(millis / 1000);
     } else {
         lq_import_remark(&import->disagreements, arena,

@@ -2,6 +2,7 @@
 
 #include "compare/records/records.h"
 #include "core/base/text.h"
+#include "core/policy/own_policies.h"
 #include "plan/definitions/sections.h"
 #include "plan/entries/deployment.h"
 #include "plan/entries/removals.h"
@@ -10,6 +11,49 @@
 bool lq_topology_is_empty(const struct lq_topology *plan)
 {
     return plan->exchange_count + plan->queue_count + plan->policy_count == 0;
+}
+
+/* The input whose [broker] counts for the entries. */
+static const struct lq_config *settings_of(const struct lq_wanted *wanted)
+{
+    return wanted->settings ? wanted->settings : wanted->config;
+}
+
+void lq_wanted_take_options(const struct lq_wanted *wanted,
+                            const struct lilyq_policy_options *options)
+{
+    if (!options || !wanted->config) {
+        return;
+    }
+    for (size_t i = 0; i < wanted->config->entries.count; ++i) {
+        struct lq_entry *const entry = lq_array_at(&wanted->config->entries, i);
+
+        entry->deployment.dlq_delivery_limit = options->dlq_delivery_limit;
+        entry->deployment.dlq_retention_millis =
+            options->dlq_retention_seconds * UINT64_C(1000);
+    }
+}
+
+const struct lilyq_policy_options *
+lq_wanted_classic_options(const struct lq_wanted *wanted,
+                          const struct lq_vhost *vhost, struct lq_arena *arena)
+{
+    const struct lq_topology *const entries = lq_v2_part(vhost->plan);
+    const struct lq_config *const settings = settings_of(wanted);
+
+    if (!wanted->default_policies || entries->logical_count == 0 ||
+        !entries->logicals->entry->deployment.has_policies ||
+        lq_has_quorum_dlq(entries) ||
+        lq_config_section(settings, LQ_BROKER_KEY_dlq_retention)
+            ->dlq_retention) {
+        return NULL;
+    }
+    const struct lilyq_policy_options options = {
+        .priority =
+            (unsigned)lq_config_section(settings, LQ_BROKER_KEY_policy_priority)
+                ->policy_priority};
+
+    return lq_clone(arena, &options, sizeof(options));
 }
 
 bool lq_wanted_lists_default_type(const struct lq_wanted *wanted,
@@ -227,8 +271,7 @@ enum lq_status lq_wanted_plan(struct lq_wanted *wanted, struct lq_diags *diags)
     const struct lq_config *const config = wanted->config;
     const struct lq_topology *plan = NULL;
     struct lq_vhost *vhost = &wanted->first;
-    const struct lq_config *const settings =
-        wanted->settings ? wanted->settings : config;
+    const struct lq_config *const settings = settings_of(wanted);
 
     lq_set_deployment(settings, &config->entries, diags->arena);
     lq_set_deployment(settings, &config->unread_entries, diags->arena);

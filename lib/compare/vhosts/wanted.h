@@ -46,6 +46,22 @@ struct lq_wanted {
 enum lq_status lq_wanted_plan(struct lq_wanted *wanted,
                               struct lq_diags *diags) LQ_CHECK;
 
+/* Gives the entries the values of a run's policy options, unless those are
+ * NULL.
+ */
+void lq_wanted_take_options(const struct lq_wanted *wanted,
+                            const struct lilyq_policy_options *options);
+
+/*
+ * Classic entries need no policies, so a run may have no options for them. It
+ * must still end a retention that has left the files, and goes on deleting dead
+ * letters. Returns the options for that, or NULL if the run leaves policies
+ * alone.
+ */
+const struct lilyq_policy_options *
+lq_wanted_classic_options(const struct lq_wanted *wanted,
+                          const struct lq_vhost *vhost, struct lq_arena *arena);
+
 /* Whether the record of a vhost, which may be NULL, has a default queue type.
  */
 bool lq_wanted_lists_default_type(const struct lq_wanted *wanted,

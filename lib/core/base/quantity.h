@@ -9,6 +9,10 @@
 #define LQ_MAX_RATE 1000000.0                          /* messages per second */
 #define LQ_MAX_SPAN (UINT64_C(365) * 24 * 3600 * 1000) /* millis */
 
+/* The longest retention of dead letters: the whole days of a message-ttl. */
+#define LQ_RETENTION_MAX_DAYS 49
+#define LQ_RETENTION_MAX_MILLIS (LQ_RETENTION_MAX_DAYS * INT64_C(86400000))
+
 static inline uint64_t lq_min(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;

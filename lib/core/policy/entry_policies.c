@@ -30,8 +30,9 @@ static int64_t dlq_limit_on(struct lq_version broker,
     if (wants->dlq_delivery_limit) {
         return wants->dlq_delivery_limit;
     }
-    return lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG) ? UINT16_MAX
-                                                                   : -1;
+    return lq_broker_may(broker, LQ_DOES_NEGATIVE_LIMIT_GROWS_LOG)
+               ? LQ_HIGH_DELIVERY_LIMIT
+               : -1;
 }
 
 /*

@@ -14,6 +14,9 @@
 #include "core/policy/own_names.h"
 #include "core/state/live.h"
 
+/* The delivery limit of a DLQ where -1, for no limit, may not be used. */
+#define LQ_HIGH_DELIVERY_LIMIT 65535
+
 /* How an entry policy stands to the policies of others. */
 struct lq_policy_basis {
     const struct lq_live_policy *repeated; /* or NULL */

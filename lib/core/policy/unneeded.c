@@ -95,9 +95,8 @@ static struct lq_map find_needed(const struct lq_topology *plan,
     return needed;
 }
 
-/* Whether the files leave a policy to lilyq, and no other owner lists it. */
-static bool is_deletable(const struct lq_topology *files,
-                         const struct lq_live *live, const char *name)
+bool lq_may_end_own_policy(const struct lq_topology *files,
+                           const struct lq_live *live, const char *name)
 {
     for (size_t i = 0; i < files->policy_count; ++i) {
         if (lq_str_equal(files->policies[i].name, name)) {
@@ -146,7 +145,7 @@ struct lq_array lq_unneeded_policies(const struct lq_topology *plan,
             lq_live_policy_at(&after->policies, i);
 
         if (lq_map_get(&needed, policy->name) || !lq_is_own_policy(policy) ||
-            !is_deletable(files, after, policy->name)) {
+            !lq_may_end_own_policy(files, after, policy->name)) {
             continue;
         }
         if (!was_needed.arena) {

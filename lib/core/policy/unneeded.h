@@ -7,6 +7,10 @@
 /* Whether a broker has an entry policy or a former policy. */
 bool lq_has_own_policy(const struct lq_live *live);
 
+/* Whether the files leave a policy to lilyq, and no other owner lists it. */
+bool lq_may_end_own_policy(const struct lq_topology *files,
+                           const struct lq_live *live, const char *name);
+
 /*
  * The names of lilyq's policies that a run with `plan` may delete once it has
  * turned `before` into `after`: an entry policy that matches no queue, and a

@@ -312,11 +312,13 @@ static void blames_a_repeated_key_on_the_repeated_policy(void **state)
          "queue-shadowed k.dlq.v2 max-length 5000 9 theirs"},
         {"message-ttl=9", "message-ttl=9", 9, NULL},
         {"message-ttl=8", "message-ttl=9", 9, NULL},
+        {"delivery-limit=65535", "delivery-limit=65535", 0, NULL},
     };
     struct scene scene;
 
     for (size_t i = 0; i < COUNT(rows); ++i) {
         open_scene(&scene, *state);
+        scene.live.version = "3.13.7"; /* which has no limit by default */
         scene.entries[1].deployment.dlq_retention_millis = rows[i].retention;
         add_policy(&scene.live, "theirs ^k.dlq", 0, rows[i].theirs);
         add_policy(&scene.live, "lilyq-dlq:k ^k.dlq", 1, rows[i].ours);
