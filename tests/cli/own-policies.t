@@ -105,7 +105,7 @@ is "$status $out" '0 ' 'nor are the shared policies of an earlier release'
 run "$lilyq" diff --definitions retention.json classic.ini
 exits 3 'a retention that is no longer planned is drift'
 has "$out" "  - policy 'lilyq-dlq-classic:a': no longer planned" 'by the name of its policy'
-has "$out" 'apply or sync ends this retention' 'with what to do'
+has "$out" 'apply ends this retention' 'with what to do'
 
 other='{vhost: "/", name: "strict", pattern: "dlq", priority: 9, "apply-to": "queues"}'
 harmless="$other + {definition: {\"max-length\": 99999}}"

@@ -344,9 +344,10 @@ on_broker apply "${retention[@]}" 1d
 contents | jq '{exchanges: [], queues: [.queues[] | select(.name == "idle.dlq.v2")]}' >d.json
 queue work >lilyq.ini
 on_broker apply "${retention[@]}" 1d d.json
-is "$status $(retention idle.dlq.v2)" '0 ' 'one that is now in definitions does not'
+is "$status $(retention idle.dlq.v2)" '0 lilyq-dlq-classic:idle' 'so does one that is now in definitions'
+like "$err" "drift remains: .*policy 'lilyq-dlq-classic:idle'" 'which apply names'
 on_broker diff "${retention[@]}" 1d d.json
-hasnt "$out" "policy 'lilyq-dlq-classic:idle'" 'so no drift remains of that'
+like "$status $out" "^3 .*policy 'lilyq-dlq-classic:idle'" 'and which is drift'
 
 keeps='[broker]\npolicies = yes\ndlq_retention = 30d\n'
 new_vhost

@@ -119,7 +119,7 @@ static void end_retentions(const struct lq_topology *plan,
                            const struct lq_own_policies *own,
                            struct lq_array *ended)
 {
-    for (size_t i = 0; i < own->retentions.count; ++i) {
+    for (size_t i = 0; i < own->entry_retention_count; ++i) {
         const char *const name = lq_array_pointer(&own->retentions, i);
         const struct lq_live_policy *const present = lq_map_get(index, name);
 
@@ -185,7 +185,7 @@ lq_classic_policy_wants(const struct lq_wanted *wanted,
 
     lq_arena_note(live->arena, lq_own_policies_for(vhost->plan, &wants, live,
                                                    live->arena, &own));
-    return own.count + own.retentions.count > 0
+    return own.count + own.entry_retention_count > 0
                ? lq_clone(live->arena, &wants, sizeof(wants))
                : NULL;
 }

@@ -312,6 +312,15 @@ static bool is_listed_as_former(const struct lq_changes *saved,
     return false;
 }
 
+/* Whether a change deletes a policy of lilyq's, or takes it off its queues. */
+static bool ends_own_policy(const struct lq_change *change)
+{
+    return lq_str_equal(change->kind, "policy") &&
+           lq_has_prefix(change->name, LQ_OWN_POLICY_PREFIX) &&
+           (!change->after ||
+            lq_json_text_is(change->after, "pattern", LQ_ENDED_PATTERN));
+}
+
 /* What speaks against a change of the plan; NULL: it was reviewed. */
 static const char *judge_planned(const struct lq_changes *saved,
                                  const struct lq_change *change,
@@ -325,10 +334,9 @@ static const char *judge_planned(const struct lq_changes *saved,
                    ? NULL
                    : "that is not listed";
     }
-    /* an interrupted run of an earlier release may have rewritten it */
-    if (!then->after && !change->after &&
-        lq_str_equal(change->kind, "policy") &&
-        lq_has_prefix(change->name, LQ_OWN_POLICY_PREFIX)) {
+    /* its former state does not count: an interrupted run may have changed it
+     */
+    if (!then->after && ends_own_policy(change)) {
         return NULL;
     }
     if (!change->resumes && !is_same(then->before, change->before)) {
@@ -372,24 +380,13 @@ static bool is_missed(const struct lq_changes *changes,
            is_same(then->before, lq_changes_present(changes, name, id));
 }
 
-/* Whether a change only takes a policy of lilyq's off its queues. */
-static bool ends_own_policy(const struct lq_change *change)
-{
-    return lq_name_is_own_policy(change->name) &&
-           lq_json_text_is(change->after, "pattern", LQ_ENDED_PATTERN);
-}
-
-/*
- * lilyq's interim policies and anchors depend on progress and backlogs. The end
- * of a policy is listed as its deletion, which a later part of the run makes.
- */
+/* lilyq's interim policies and anchors depend on progress and backlogs. */
 static bool is_compared(const struct lq_change *change)
 {
     return change->action != LQ_ACTION_KEEP &&
            !lq_json_text_is(change->after, "routing_key", LQ_ANCHOR_KEY) &&
            !(lq_str_equal(change->kind, "policy") &&
              (lq_name_is_interim_policy(change->name) ||
-              ends_own_policy(change) ||
               (!change->after &&
                lq_has_prefix(change->name, LQ_FORMER_POLICY_PREFIX))));
 }

@@ -293,7 +293,8 @@ static const struct finding_row rows[] = {
                                  "update with apply"},
     [LQ_OWN_POLICY_ORPHANED] =
         {"own-policy-orphaned", EXTRA,
-         "apply or sync ends this retention; to keep it, set 'dlq_retention'"},
+         "the policy stays in force; if no other topology shares the vhost, "
+         "sync deletes it with '--policies --owns-vhost'"},
     [LQ_OWN_POLICY_SHADOWED] =
         {"own-policy-shadowed", SHADOWED,
          "only one policy is in force for a queue"},

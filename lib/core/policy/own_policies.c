@@ -264,9 +264,12 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                                   1 + count_buckets(entries, i));
         }
     }
+    const size_t entry_retention_count = planner.retentions.count;
+
     check_defined_queues(&planner);
     *out = (struct lq_own_policies){planner.list.items, planner.list.count,
-                                    planner.bases.items, planner.retentions};
+                                    planner.bases.items, planner.retentions,
+                                    entry_retention_count};
     return lq_arena_status(arena, LQ_OK);
 }
 

@@ -34,6 +34,9 @@ struct lq_own_policies {
     /* const char *: lilyq's policies that give a DLQ a retention, while the
        files have none. No other queue needs them. */
     struct lq_array retentions;
+    /* So many of them come first, and are for the DLQs of entries. The others
+       are for queues of definitions files, which may be another team's DLQs. */
+    size_t entry_retention_count;
 };
 
 /* How to make the policies; 0 and NULL mean the default. */
