@@ -4,6 +4,7 @@ import collections
 import json
 import re
 import sys
+import time
 
 from harness import broker, relay
 from harness.fixture import entry, run_cases
@@ -200,11 +201,37 @@ def many_new_policies_are_all_set(test, loses_a_write):
     assert len(puts) > len(names) if loses_a_write else len(puts) == len(names), len(puts)
 
 
+def slow_policies_show_their_progress(test):
+    test.file.write_text("".join(entry(name, queue_type="quorum") for name in NAMES[:16]))
+    at_terminal = test.file.with_name("at-terminal")
+    at_terminal.write_text(f"""#!{sys.executable}
+import os, pty, sys
+os.environ["TERM"] = "xterm"
+sys.exit(os.waitstatus_to_exitcode(pty.spawn([os.environ["LILYQ"], *sys.argv[1:]])))
+""")
+    at_terminal.chmod(0o755)
+    test.lilyq.program = at_terminal
+
+    class Slow(relay.Link):
+        def forward(self, side, data):
+            if data.startswith(b"PUT /api/policies/") and data.split()[1].endswith(b"%3Aq0"):
+                time.sleep(1.1)  # lilyq shows nothing in its first second
+            return super().forward(side, data)
+
+    with relay.Relay(broker.setting("API_PORT"), Slow) as api:
+        test.lilyq.ports["API_PORT"] = api.port
+        screen = test.lilyq.require("apply", test.file).stdout
+    count = len(broker.api("GET", f"policies/{test.vhost.name}"))
+    shares = [int(each) for each in re.findall(rf"(\d+) % of {count}\b", screen)]
+    assert len(shares) > 1 and shares == sorted(shares) and shares[-1] == 100, screen
+
+
 if __name__ == "__main__":
     sys.exit(run_cases([(drift_costs_few_requests, form, tag)
                         for form in ("entries", "definitions")
                         for tag in ("administrator", "management")]
                        + [(sources_of_dead_letters_are_counted,),
                           (quorum_queues_are_listed_twice,),
+                          (slow_policies_show_their_progress,),
                           (many_new_policies_are_all_set, False),
                           (many_new_policies_are_all_set, True)]))
