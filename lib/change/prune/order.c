@@ -234,12 +234,16 @@ static void add_policy_steps(const struct unwanted_search *search,
     }
     lq_array_sort(&list, compare_priorities);
     for (size_t i = 0; i < list.count; ++i) {
-        lq_steps_add(steps,
-                     &(struct lq_step){
-                         .kind = LQ_STEP_DELETE_POLICY,
-                         .late = turn == TURN_LAST,
-                         .name = ((struct lq_live_policy *)list.items)[i].name},
-                     search->arena);
+        const char *const name = ((struct lq_live_policy *)list.items)[i].name;
+        const struct lq_step step = {
+            .kind = LQ_STEP_DELETE_POLICY,
+            .late = turn == TURN_LAST,
+            .name = name,
+            /* a sync ends a retention first, and then finds it unneeded */
+            .is_unneeded =
+                lq_search_find(search, LQ_POLICY, name)->finding->is_retention};
+
+        lq_steps_add(steps, &step, search->arena);
     }
 }
 

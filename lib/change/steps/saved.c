@@ -334,8 +334,7 @@ static const char *judge_planned(const struct lq_changes *saved,
                    ? NULL
                    : "that is not listed";
     }
-    /* its former state does not count: an interrupted run may have changed it
-     */
+    /* an interrupted run may have rewritten the policy */
     if (!then->after && ends_own_policy(change)) {
         return NULL;
     }

@@ -191,6 +191,7 @@ struct lq_finding {
     bool source_unplanned;
     bool suggests_rename; /* `advice` does */
     bool is_listed;       /* it has left the files, and their owner lists it */
+    bool is_retention;    /* a policy among the `retentions` of own_policies.h */
     const char *reason;   /* why it stays, or else the text of a note */
     /* These two are set by lq_judge_unplanned(); see findings/verdict.h. */
     unsigned evidence; /* enum lq_evidence */

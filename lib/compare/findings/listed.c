@@ -292,7 +292,8 @@ static void find_policies(struct listed_search *search,
             add_left(search,
                      (struct lq_finding){.code = LQ_POLICY_ORPHANED,
                                          .resource = LQ_POLICY,
-                                         .name = name},
+                                         .name = name,
+                                         .is_retention = may_be_wanted},
                      line);
         }
     }

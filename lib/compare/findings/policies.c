@@ -170,6 +170,7 @@ void lq_diff_own_policies(const struct lq_own_policies *own,
     }
     for (size_t i = 0; i < own->retentions.count; ++i) {
         begin(&checker, lq_array_pointer(&own->retentions, i));
+        checker.differ.about.is_retention = true;
         if (i < own->entry_retention_count) {
             checker.differ.about.advice =
                 "apply ends this retention; to keep it, set 'dlq_retention'";

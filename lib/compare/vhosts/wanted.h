@@ -46,17 +46,14 @@ struct lq_wanted {
 enum lq_status lq_wanted_plan(struct lq_wanted *wanted,
                               struct lq_diags *diags) LQ_CHECK;
 
-/* Gives the entries the values of a run's policy options, unless those are
- * NULL.
- */
+/* Gives the entries the values of a run's policy options, if it has any. */
 void lq_wanted_take_options(const struct lq_wanted *wanted,
                             const struct lilyq_policy_options *options);
 
 /*
  * Classic entries need no policies, so a run may have no options for them. It
- * must still end a retention that has left the files, and goes on deleting dead
- * letters. Returns the options for that, or NULL if the run leaves policies
- * alone.
+ * must still end a retention that has left the files, since that deletes dead
+ * letters. Returns the options for that; NULL: the run leaves policies alone.
  */
 const struct lilyq_policy_options *
 lq_wanted_classic_options(const struct lq_wanted *wanted,
