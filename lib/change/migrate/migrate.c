@@ -51,15 +51,14 @@ static enum lq_status plan_policies(struct lq_migrate_job *job)
     const struct lq_live *const live = &job->session->live;
     struct lq_arena *const arena = live->arena;
     struct lq_array written = {.item_size = sizeof(struct lq_policy)};
-    const struct lq_policy_wants *const wants =
-        job->request->policies
-            ? job->request->policies
-            : lq_classic_policy_wants(job->wanted, job->vhost, live);
+    const struct lq_policy_wants *wants = job->request->policies;
 
     job->future = *live;
     /* in a sync, the checks of apply give this warning */
-    if (!job->request->policies && !job->request->syncs) {
+    if (!wants && !job->request->syncs) {
         lq_warn_unprotected(plan, live, job->session->diags);
+    } else if (!wants) {
+        wants = lq_classic_policy_wants(job->wanted, job->vhost, live);
     }
     if (!wants && plan->policy_count == 0) {
         return LQ_OK;
