@@ -301,24 +301,25 @@ static void knows_its_own_policies_of_dead_letters(void **state)
 static void blames_a_repeated_key_on_the_repeated_policy(void **state)
 {
     static const struct {
+        const char *version; /* 3.13 has no delivery limit by default */
         const char *theirs;
         const char *ours;
         uint64_t retention; /* of the files */
         const char *finding;
     } rows[] = {
-        {"message-ttl=9", "message-ttl=9", 0,
+        {"4.3.6", "message-ttl=9", "message-ttl=9", 0,
          "queue-shadowed k.dlq.v2 message-ttl - 9 theirs"},
-        {"max-length=9", "max-length=9 message-ttl=9", 9,
+        {"4.3.6", "max-length=9", "max-length=9 message-ttl=9", 9,
          "queue-shadowed k.dlq.v2 max-length 5000 9 theirs"},
-        {"message-ttl=9", "message-ttl=9", 9, NULL},
-        {"message-ttl=8", "message-ttl=9", 9, NULL},
-        {"delivery-limit=65535", "delivery-limit=65535", 0, NULL},
+        {"4.3.6", "message-ttl=9", "message-ttl=9", 9, NULL},
+        {"4.3.6", "message-ttl=8", "message-ttl=9", 9, NULL},
+        {"3.13.7", "delivery-limit=65535", "delivery-limit=65535", 0, NULL},
     };
     struct scene scene;
 
     for (size_t i = 0; i < COUNT(rows); ++i) {
         open_scene(&scene, *state);
-        scene.live.version = "3.13.7"; /* which has no limit by default */
+        scene.live.version = rows[i].version;
         scene.entries[1].deployment.dlq_retention_millis = rows[i].retention;
         add_policy(&scene.live, "theirs ^k.dlq", 0, rows[i].theirs);
         add_policy(&scene.live, "lilyq-dlq:k ^k.dlq", 1, rows[i].ours);
