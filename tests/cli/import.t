@@ -370,6 +370,13 @@ declines 'dead letters for several queues' "its dead letters would no longer rea
     'binding dlx - q.dlq' 'binding dlx - alerts'
 declines 'a delivery limit' 'an entry has no key for its delivery-limit' \
     "queue q queue-type=quorum delivery-limit=5 $to=q.dlq" 'queue q.dlq'
+printf '%s\n' "queue q queue-type=quorum delivery-limit=20 $to=q.dlq" \
+    'queue q.dlq queue-type=quorum' | "$definitions" >limit.json
+import limit.json
+has "$out" 'no key for its delivery-limit' 'before 4.0, a limit of 20 is one that an entry lacks'
+jq '.rabbit_version = "4.2.0"' limit.json >default.json
+import default.json
+has "$out" $'\n[queue:q]' 'since then it is the default, which an entry has too'
 declines 'a policy for new quorum buckets' "policy 'p' would drop its retries by max-length" \
     'queue q queue-type=quorum' "$wait" 'policy p retry max-length=10'
 declines 'a full queue with retries' 'it dead-letters messages when it is full' \

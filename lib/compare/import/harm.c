@@ -124,6 +124,11 @@ static const char *find_setting(const struct lq_queue_graph *graph,
     for (size_t i = 0; i < LQ_COUNT_OF(keys); ++i) {
         const struct lq_setting setting = lq_setting_of(&node->facts, keys[i]);
 
+        if (i == 0 && setting.number >= 0 &&
+            setting.number == lq_broker_default(node->facts.broker,
+                                                LQ_DEFAULT_OF_DELIVERY_LIMIT)) {
+            continue; /* the queue of an entry has this limit too */
+        }
         /* lilyq's policy displaces one below 0, and repeats any other */
         if (setting.source == LQ_SET_BY_ARGUMENT ||
             (setting.source == LQ_SET_BY_POLICY &&
