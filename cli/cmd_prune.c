@@ -2,6 +2,7 @@
 #include "command.h"
 #include "connection.h"
 #include "definitions.h"
+#include "findings.h"
 #include "input.h"
 #include "owner.h"
 #include "policy.h"
@@ -62,7 +63,8 @@ static const struct option_row *const options[] = {
     &option_move_letters,  &option_read_messages,
     &steps_no_lock_option, &option_owns_vhost,
     &option_no_owns_vhost, &option_no_policies,
-    &option_whole_file,    NULL};
+    &option_whole_file,    &option_ignore,
+    NULL};
 
 static bool ask_for_count(size_t queues)
 {

@@ -100,10 +100,14 @@ def drawn(seeds):
     return (random.Random(seed).choice(choices)._replace(seed=seed) for seed in seeds)
 
 
-def shares_retries(neighbour, files):
-    """Whether our files subscribe to the key with which the neighbour's entry retries."""
-    return "routing_key = paid" in neighbour.entries and any(
-        teams.MAIL.items() <= keys.items() for keys in teams.queues(files).values())
+def shared_retries(neighbour, form, files):
+    """The set of the teams whose retries reach the other one, if our files are deployed."""
+    mails = [keys for keys in teams.queues(files).values() if teams.MAIL.items() <= keys.items()]
+    we_retry = form.has_entries and not form.binds and any(keys["retry_attempts"] for keys in mails)
+    if mails and "routing_key = paid" in neighbour.entries:
+        return {"theirs", "ours"} if we_retry else {"theirs"}
+    is_bound = any(each["routing_key"] == "paid" for each in neighbour.bindings)
+    return {"ours"} if we_retry and is_bound else set()
 
 
 class OtherTeam:
@@ -178,10 +182,10 @@ class Deployment:
         self.log = log  # of every Result
         neighbour, form, old, new = scenario.parts()
         self.team = OtherTeam(test, neighbour)
-        shared = shares_retries(neighbour, old)
-        self.begins_to_share = shares_retries(neighbour, new) and not shared
+        shared = shared_retries(neighbour, form, old)
+        self.begins_to_share = bool(shared_retries(neighbour, form, new) - shared)
         if teams.queues(old):
-            test.lilyq.require("apply", *ACCEPTED * shared,
+            test.lilyq.require("apply", *ACCEPTED * bool(shared),
                                *teams.write(old, form, test.file.parent))
         if form.by_hand:
             test.vhost.channel.queue_bind("mail", "events", "paid")
@@ -220,10 +224,7 @@ class Deployment:
         return result
 
     def check_team(self, result, is_accepted):
-        """The team keeps its objects and messages.
-
-        Its entry gets our retries only if the run accepts that, and a plain queue after a warning.
-        """
+        """The team keeps its objects and messages, and gets our retries only if we accept that."""
         self.topology = self.test.vhost.topology()
         if lost := self.team.lost_objects(self.topology):
             yield "objects", f"{lost} are gone after {result}"
@@ -231,13 +232,9 @@ class Deployment:
         if wrong := {each: self.reached[each] for each in before
                      if each[1] != OUR_RETRY and self.reached[each] != 1}:
             yield "messages", f"{wrong} arrive after {result}"
-        warnings = "".join(re.findall("warning: (?!.*--rename).*", result.stderr))
         for queue, body in self.reached.keys() - before.keys():
-            if body == OUR_RETRY and self.begins_to_share:
-                if not is_accepted:
-                    yield "not refused", f"our retries reach '{queue}' after {result}"
-            elif body == OUR_RETRY and f"'{queue}'" not in warnings:
-                yield "no warning", f"our retries reach '{queue}' after {result}"
+            if body == OUR_RETRY and not is_accepted:
+                yield "not refused", f"our retries reach '{queue}' after {result}"
 
     def check_limit(self, diff):
         """No vector has a hint, and diff lists every deletion that a vector agrees to."""

@@ -91,10 +91,10 @@ static void judge(void)
            "a good text plans");
     expect(lilyq_lint(run, &options, NULL, &findings) == LILYQ_OK,
            "it is judged");
-    expect(findings.errors == 1 && findings.warnings == 1,
+    expect(findings.errors == 2 && findings.warnings == 0,
            "its disk is too small, and it may lose messages");
     expect(lilyq_render_lint(run, LILYQ_LINT_TEXT, NULL, &sink) == LILYQ_OK &&
-               strstr(text.bytes, "good.ini:1: warning: LQ001 ") != NULL,
+               strstr(text.bytes, "good.ini:1: error: LQ001 ") != NULL,
            "which is reported with its place");
     lilyq_free(run);
 }

@@ -22,7 +22,8 @@ imports_equal() {
     */shared/*) accepted=(--ignore 'LQ007,LQ012,LQ013') ;;
     esac
     new_vhost
-    apply --management-url "http://127.0.0.1:$BROKER_API_PORT" "${accepted[@]}" "$config"
+    apply --management-url "http://127.0.0.1:$BROKER_API_PORT" --ignore LQ001 \
+        "${accepted[@]}" "$config"
     exits 0 "$name: applies"
     definitions applied.json
     new_vhost

@@ -10,7 +10,7 @@ event=0b5c3f52-7d3e-4f0a-9c1d-5a2b6c7d8e9f
 # entry TYPE
 entry() {
     cat <<END
-[queue:life]
+[queue:life] ; lilyq:ignore LQ001 a test
 exchange_name = shop
 routing_key = key.of.life
 queue_type = $1

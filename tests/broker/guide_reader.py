@@ -19,7 +19,8 @@ COUNT = 12  # dead letters: more than the guide's canary
 MONITOR_PASSWORD = "m0nitor-secret"
 SECTIONS = guide_text.sections()
 ENTRY = SECTIONS["A first topology"].files[0]  # of the README
-CLASSIC_ENTRY = ENTRY.replace("queue_type = quorum", "queue_type = classic")
+CLASSIC_ENTRY = ENTRY.replace("queue_type = quorum",
+                              "# lilyq:ignore LQ001 a test\nqueue_type = classic")
 SECRETS = {"secrets.RABBITMQ_PASSWORD": broker.setting("PASSWORD"),
            "secrets.MONITOR_PASSWORD": MONITOR_PASSWORD}
 DEPLOYER, ADMINISTRATOR = "deployer", "deployer (all changes)"  # rows of the guide's table

@@ -35,7 +35,7 @@ cat >planned.ini <<END
 dlq_retention = 7d
 policy_priority = 5
 
-[defaults]
+[defaults] ; lilyq:ignore LQ001 a test
 $limits
 
 [queue:invoices]

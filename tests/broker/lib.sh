@@ -189,7 +189,7 @@ queue() {
     local name=$1
     shift
     cat <<END
-[queue:$name]
+[queue:$name] ; lilyq:ignore LQ001 a test
 exchange_name = orders
 routing_key = $name
 retention.main_max_messages = 1000

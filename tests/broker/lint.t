@@ -80,7 +80,7 @@ api DELETE "operator-policies/$vhost/short"
 declare_queue audit '{"durable":true}'
 api POST "bindings/$vhost/e/orders/q/audit" '{"routing_key":"orders.created"}' \
     >/dev/null
-finds "LQ036${limits:+ LQ015} LQ033 LQ039" 'what another queue gets'
+finds "LQ003 LQ036${limits:+ LQ015} LQ033 LQ039" 'what another queue gets'
 
 run "$lilyq" lint --management-url "$management" --url "${url/@/:wrong@}" lilyq.ini
 exits 1 'a password that is wrong is a failure'

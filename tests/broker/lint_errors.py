@@ -7,7 +7,7 @@ import sys
 
 from defaults import Team
 from harness import broker
-from harness.fixture import entry, run_cases
+from harness.fixture import ACCEPTS_BOUNDS, entry, run_cases
 from harness.migrations import binding, definitions, policy, queue
 from harness.program import DRIFT, REFUSED
 
@@ -99,6 +99,10 @@ SUBSCRIBER = jobs("mail", exchange_name="mail") + section("mail", "billing", "pa
 DEFINED_SUBSCRIBER = {"exchanges": [], "queues": [queue("mail")],
                       "bindings": [binding("billing", "mail", "paid")]}
 QUORUM = "policies = no\n" + jobs(queue_type="quorum")
+BOUNDED_TWIN = definitions(
+    *retrying()["queues"], queue("mail", max_length=5, overflow="reject-publish"),
+    queue("mail.retry", message_ttl=1000, dead_letter_exchange="", dead_letter_routing_key="mail"),
+    bindings=retrying()["bindings"])
 TWINS = jobs() + jobs("twin", routing_key="jobs")
 
 # what the broker has, what the files have before and after, and the code
@@ -120,6 +124,16 @@ NEW = {
         their_policy(expires=3600000), None, jobs(), "LQ040"),
     "a subscriber to the retries of another team": (their_entry, None, SUBSCRIBER, "LQ003"),
     "a defined subscriber to them": (their_entry, None, DEFINED_SUBSCRIBER, "LQ003"),
+    "a plain queue that gets the retries": (their_record, None, jobs(), "LQ003"),
+    "a classic entry with bounds": (None, None, jobs().replace(ACCEPTS_BOUNDS, ""), "LQ001"),
+    "a bounded queue behind a delay queue": (None, retrying(), BOUNDED_TWIN, "LQ001"),
+    "a policy that expires another owner's messages": (
+        their_entry, None, definitions(queue("jobs"), policies=[
+            policy("stale", "^(jobs|ledger.dlq)", message_ttl=3600000)]), "LQ040"),
+    "a second policy beside an old error": (
+        None, retrying(policies=[policy("short", "retry", message_ttl=500)]),
+        retrying(policies=[policy("short", "retry", message_ttl=500), {
+            **policy("tidy", "retry", message_ttl=500, expires=3600000), "priority": 9}]), "LQ040"),
     "a missing dead-letter exchange": (None, None, lost("jobs"), "LQ047"),
     "a second queue without it": (None, lost("jobs"), lost("jobs", "a b'c*"), "LQ047"),
     "many queues without it": (None, None, lost(*(f"q{n}" for n in range(120))), "LQ047"),
@@ -191,7 +205,8 @@ def prepare(test, row):
 
 def status_of(command, row):
     """Another team's policy that is in force against the files remains as drift."""
-    return DRIFT if command == "sync" and row[0] and row[3] in ("LQ034", "LQ040") else 0
+    has_policy = row[0] not in (None, their_entry) and row[3] in ("LQ034", "LQ040")
+    return DRIFT if command == "sync" and (has_policy or row[0] is their_record) else 0
 
 
 def refuses_until_ignored(test, command, name):
@@ -251,10 +266,87 @@ def a_dead_letter_exchange_of_the_broker_is_no_error(test, command):
     assert "LQ047" not in result.stderr, result
 
 
-def a_plain_queue_that_gets_the_retries_is_a_warning(test):
+def a_comment_lets_a_plain_queue_get_the_retries(test):
     their_record(test)
-    result = Team(test, text=jobs()).run("apply")
-    assert re.search("warning: each retry .* queue 'jobs' and 'audit'", result.stderr), result
+    Team(test, text="# lilyq:ignore LQ036 an audit\n" + jobs()).run("sync", "--yes")
+
+
+def a_member_of_the_file_accepts(test, command):
+    team = Team(test)
+    arguments = command_line(command, write(team, lost("jobs")))
+    write(team, {**lost("jobs"), "lilyq_ignore": {refusal(team, arguments, "LQ047")[1]: "a test"}})
+    assert "LQ047" not in team.run(*arguments).stderr
+    team.run("plan", "definitions.json")
+
+
+RESTORED = {"entries": jobs().replace(ACCEPTS_BOUNDS, ""), "definitions": lost("jobs")}
+
+
+def a_listed_queue_is_restored(test, kind, name="jobs"):
+    team = Team(test)
+    file = write(team, RESTORED[kind])
+    team.run("apply", file, "--ignore", "LQ001,LQ047")
+    test.vhost.channel.queue_delete(name)
+    assert KNOWN in team.run("apply", file).stderr
+    assert name in test.vhost.topology().queues
+
+
+def prune_keeps_the_policy_that_prevents_an_error(test):
+    test.set_policy("retry", {"expires": 3600000})
+    team = Team(test)
+    keep = {**policy("keep", "retry", max_length=9999), "priority": 5}
+    team.run("apply", write(team, retrying(policies=[keep])))
+    arguments = ["prune", "--yes", write(team, retrying())]
+    team.run(*arguments, *refusal(team, arguments, "LQ040"))
+    assert "keep" not in str(broker.api("GET", f"policies/{test.vhost.name}"))
+
+
+def a_section_is_always_new_without_the_api(test):
+    team, file = prepare(test, NEW["a section with the key of an entry"])
+    team.has_api = False
+    for _ in range(2):
+        team.run("apply", file, *refusal(team, ["apply", file], "LQ003"))
+
+
+def a_policy_keeps_at_least_once(test, command, *way_out):
+    safe = {"dead_letter_strategy": "at-least-once", "overflow": "reject-publish"}
+
+    def files(*more):
+        return definitions(
+            queue("jobs", queue_type="quorum", dead_letter_exchange="",
+                  dead_letter_routing_key="dead"), queue("dead"),
+            policies=[{**policy("safe", "^jobs$", **safe), "priority": 0}, *more])
+
+    def poison(**keys):
+        return {**policy("poison", "^j", delivery_limit=5, **keys), "priority": 1}
+
+    team = Team(test)
+    team.run("apply", write(team, files()))
+    arguments = command_line(command, write(team, files(poison())))
+    assert "would lose at-least-once" in team.run(*arguments, status=REFUSED).stderr
+    write(team, files(poison(**({"dead_letter_strategy": way_out[0]} if way_out else safe))))
+    team.run(*arguments)
+
+
+def a_consumed_queue_keeps_its_dead_letters(test, way_out):
+    def files(exchange, **more):
+        return definitions(queue("jobs", dead_letter_exchange=exchange), queue("parked"),
+                           bindings=[binding("shop", "jobs"), binding("amq.fanout", "parked")],
+                           **more)
+
+    their_exchange(test)
+    team = Team(test)
+    arguments = command_line("sync", write(team, files("dlx")))
+    team.run(*arguments)
+    consumer = test.vhost.connect()
+    tag = consumer.basic_consume("dead", lambda *_: None)
+    write(team, files("amq.fanout"))
+    assert "add 'dead' to 'lilyq_forget'" in team.run(*arguments, status=REFUSED).stderr
+    if way_out == "forget":
+        write(team, {**files("amq.fanout"), "lilyq_forget": ["dead"]})
+    else:
+        consumer.basic_cancel(tag)
+    team.run(*arguments)
 
 
 def a_forgotten_policy_is_accepted(test, kind):
@@ -277,7 +369,7 @@ def without_the_api(test, name):
     team.has_api = False
     team.run("apply", file, *refusal(team, ["apply", file], row[3]))
     result = team.run("apply", file)
-    assert re.search(f"warning: {row[3]} .*has these queues already", result.stderr), result
+    assert re.search(f"warning: {row[3]} .*{KNOWN}", result.stderr), result
 
 
 def without_a_preflight_every_error_is_new(test):
@@ -322,12 +414,19 @@ CASES = [
     *((a_comment_accepts, command) for command in ("apply", "sync", "migrate")),
     (a_subscriber_deploys_once_the_other_team_has_its_own_exchange,),
     *((a_dead_letter_exchange_of_the_broker_is_no_error, command) for command in ("apply", "sync")),
-    (a_plain_queue_that_gets_the_retries_is_a_warning,),
+    (a_comment_lets_a_plain_queue_get_the_retries,),
+    *((a_member_of_the_file_accepts, command) for command in ("apply", "sync")),
+    *((a_listed_queue_is_restored, kind) for kind in RESTORED),
+    (prune_keeps_the_policy_that_prevents_an_error,),
+    (a_section_is_always_new_without_the_api,),
+    (a_policy_keeps_at_least_once, "apply"),
+    (a_policy_keeps_at_least_once, "sync", "at-most-once"),
+    *((a_consumed_queue_keeps_its_dead_letters, way) for way in ("forget", "no consumer")),
     *((a_forgotten_policy_is_accepted, kind) for kind in ("entries", "definitions")),
     (only_the_chosen_entries_count,),
     *((without_the_api, name) for name in (
         "the first retry of an auto-delete queue", "a second entry with one key",
-        "a list as a name", "a second queue without it")),
+        "a list as a name", "a missing dead-letter exchange")),
     (without_a_preflight_every_error_is_new,),
     (saved_steps_keep_the_option,),
     *((an_operator_policy_of_a_whole_file_counts, command) for command in ("apply", "sync")),

@@ -29,7 +29,7 @@ finds() {
 
 new_vhost
 cat >lilyq.ini <<'END'
-[defaults]
+[defaults] ; lilyq:ignore LQ001 a test
 retention.main_max_messages = 1000
 retention.main_max_bytes = 9223372036854775807
 retention.retry_bucket_max_messages = 100

@@ -38,7 +38,7 @@ ROWS = [
     ("password", 0, "sync --yes --url {amqp} --management-url {http} --password-file FILE"),
     ("empty", 2, "apply --url {amqp} --password-file FILE"),
     ("password", 0, "apply", "url = {amqp}\npassword_file = FILE"),
-    ("vhost", 0, "apply exported.json", "url = {url}\nvhost = ${{file:FILE}}"),
+    ("vhost", 0, "apply --ignore LQ001 exported.json", "url = {url}\nvhost = ${{file:FILE}}"),
     ("ca.pem", 0, f"sync --yes {TLS} --tls-ca-cert-file FILE {CERT} {KEY}"),
     ("client.pem", 0, f"apply {TLS} {CA} --tls-cert-file FILE {KEY}"),
     ("client.key", 0, f"apply {TLS} {CA} {CERT} --tls-key-file FILE"),

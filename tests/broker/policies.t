@@ -7,7 +7,8 @@
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
 input=input.ini
-sed '/^\[queue:K/i # lilyq:ignore LQ044 that is its name' \
+sed -e '/^\[queue:K/i # lilyq:ignore LQ044 that is its name' \
+    -e '/^\[queue:audit/i # lilyq:ignore LQ001 it is classic on purpose' \
     "$root/tests/data/plan/quorum/input.ini" >"$input"
 options=(--broker-version "$release" --dlq-retention 7d)
 print_plan "$input" >plan.json

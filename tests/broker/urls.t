@@ -140,7 +140,7 @@ export LILYQ_MANAGEMENT_URL="http://$closed,$api"
 new_vhost
 export LILYQ_URL=$url
 for command in apply 'apply --policies --dlq-retention 1h' diff 'dlq list' 'dlq show q' \
-    'lint --all-queues --fail-on error' 'migrate -n' 'prune -n'; do
+    'lint --all-queues --fail-on never' 'migrate -n' 'prune -n'; do
     read -ra words <<<"$command"
     [[ $command != diff ]] || words+=(--policies --dlq-retention 1h)
     run "$lilyq" "${words[@]}"

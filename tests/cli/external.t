@@ -74,7 +74,7 @@ like "$status $err" "^2 .*'shop' cannot be framework_managed" 'so does an exchan
 entry mail "$ownership" "${dead[@]}" 'renamed_from = "post"' | sed '1d; 2s/.*/[queue:mail]/' >renamed.ini
 run "$lilyq" plan renamed.ini
 like "$status $err" "^2 .*without '$key'" 'a rename of an external entry needs the key'
-run "$lilyq" plan --fail-on error renamed.ini lilyq.ini
+run "$lilyq" plan --fail-on error --ignore LQ001 renamed.ini lilyq.ini
 exits 0 'and passes with it'
 
 # A queue that differs is drift only with the key.

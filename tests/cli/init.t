@@ -94,7 +94,7 @@ exits 0 'plans with every key switched on'
 has "$out" $'exchange events (topic)\n  -> queue orders.created: order.*' 'the further bindings too'
 is "$err" '' 'without a warning'
 sed 's/^;max_priority/max_priority/; s/^queue_type.*/queue_type = classic/' lilyq.ini >classic.ini
-run "$lilyq" plan --fail-on error classic.ini
+run "$lilyq" plan --fail-on error --ignore LQ001 classic.ini
 exits 0 'and with priorities, if the queues are classic'
 sed '/^\[/!s/^\([a-z].*\)/;\1/' lilyq.ini >none.ini
 run "$lilyq" plan none.ini

@@ -37,6 +37,29 @@ for format in text junit github sarif; do
         "$out_file" | sort -u | wc -l)" 5 "$format has all of them"
 done
 
+jq -n '{vhosts: [{name: "/", metadata: {default_queue_type: "quorum"}}],
+    queues: [{vhost: "/", name: "replies", durable: true, auto_delete: true}]}' -c >replies.json
+finds 0 'an auto-delete queue stays classic under any default type' --broker-version 4.2 replies.json
+jq -c '.queues[0].arguments["x-queue-type"] = "quorum"' replies.json >typed.json
+run "$lilyq" lint --broker-version 4.2 typed.json
+exits 2 'unless it names another'
+
+# accepting MEMBER: accepted.json has two queues with LQ047, and that lilyq_ignore.
+accepting() {
+    jq -cn --argjson member "$1" '{lilyq_ignore: $member, exchanges: [{name: "dlx", type: "fanout"}],
+        bindings: [], queues: [("a", "b") | {name: ., arguments: {"x-dead-letter-exchange": "dlx"}}]}' >accepted.json
+}
+accepting '{"LQ047:a": "an application binds a queue"}'
+finds '3 LQ047:1' 'lilyq_ignore accepts the finding of one queue' --broker-version 4.2 accepted.json
+has "$out" 'an application binds a queue' 'with its reason'
+accepting '{"LQ047": "an application binds a queue"}'
+finds 0 'or of all' --broker-version 4.2 accepted.json
+for member in '["LQ047"]' '{"LQ047": " "}' '{"LQ047": true}' '{"LQ999": "x"}' '{"a": "x"}'; do
+    accepting "$member"
+    run "$lilyq" lint accepted.json
+    like "$status $err" '^2 .*accepted.json:1: ' "lilyq_ignore cannot be $member"
+done
+
 cat >zones.json <<'END'
 {"queues": [{"name": "a", "arguments": {"x-queue-type": "quorum", "x-member-placement-tag": "zone"}},
             {"name": "b", "arguments": {"x-queue-type": "stream", "x-max-length-bytes": 9000000000, "x-stream-initial-offset": 7}}],

@@ -9,8 +9,9 @@ only_api
 
 # write LINE...: the entry "billing" at line 10, and then these lines.
 write() {
-    printf '%s\n' '[defaults]' 'exchange_name = orders' 'retry_attempts = 1' \
-        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' \
+    printf '%s\n' '[defaults] # lilyq:ignore LQ001 a test' 'exchange_name = orders' \
+        'retry_attempts = 1' retention.{main,retry_bucket}_max_{messages,bytes}' = 9999999' \
+        retention.dead_letter_max_{messages,bytes}' = 9999998' \
         '[queue:billing]' 'routing_key = created' "$@" >lilyq.ini
 }
 
@@ -23,7 +24,7 @@ like "$finding" '^lilyq.ini:13: error: LQ003 .*routing key of its own' 'lint fin
 run "$lilyq" plan --fail-on never
 exits 0 '--fail-on never passes the file'
 has "$err" "$finding" 'but shows the finding with its line and remedy'
-has "$err" 'warning: LQ001' 'and the warnings of lint'
+has "$err" 'warning: LQ024' 'and the warnings of lint'
 same "$out_file" quiet.json 'the plan is the same'
 for command in 'apply --dry-run' 'sync --preview'; do
     # shellcheck disable=SC2086 # a command and its option
@@ -35,7 +36,7 @@ run "$lilyq" plan --fail-on error
 exits 3 '--fail-on error fails for it'
 same "$out_file" quiet.json 'and still prints the plan'
 is "$(grep -c LQ003 "$err_file")" 1 'with the finding once'
-hasnt "$err" LQ001 'and no warning of lint'
+hasnt "$err" LQ024 'and no warning of lint'
 run "$lilyq" plan -q --fail-on error
 has "$status $err" "3 $finding" 'even if it is quiet'
 

@@ -34,7 +34,7 @@ prints() {
 }
 
 both='lilyq-at-least-once lilyq-dlq'
-sed '/^queue_type/d' plain.ini >classic.ini
+sed 's/^queue_type.*/queue_type = classic # lilyq:ignore LQ001 a test/' plain.ini >classic.ini
 printf '%s\n' '[[rabbitmq.topology.queues]]' {name,exchange_name,routing_key}' = "a"' 'queue_type = "quorum"' \
     retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' >bare.toml
 for format in definitions kubernetes terraform; do

@@ -75,10 +75,10 @@ joined() {
     tr -s ' \n' ' ' <<<"$1"
 }
 
-sed -i /^queue_type/d lilyq.ini # for a warning
+sed -i /^queue_type/d lilyq.ini # for an error
 "$lilyq" lint >lint.txt 2>lint.err
 on_terminal lint
-like "$seen" $'^\e\\[1mlilyq.ini:[0-9]+:\e\\[0m \e\\[1;33mwarning:\e\\[0m LQ001 ' \
+like "$seen" $'^\e\\[1mlilyq.ini:[0-9]+:\e\\[0m \e\\[1;31merror:\e\\[0m LQ001 ' \
     'lint has colour'
 in_columns 60 lint --no-color
 is "$(joined "$seen")" "$(joined "$(cat lint.txt lint.err)")" \

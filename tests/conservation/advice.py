@@ -365,7 +365,8 @@ def play(operator):
     """Play a scenario, and add to the operator's problems. Return how it ended."""
     scenario, traffic, vhost = operator.scenario, operator.traffic, operator.lilyq.vhost
     for name, document in ("old", scenario.old), ("new", scenario.new):
-        Path(operator.lilyq.directory, f"{name}.json").write_text(json.dumps(document, indent=1))
+        Path(operator.lilyq.directory, f"{name}.json").write_text(
+            json.dumps({**document, "lilyq_ignore": {"LQ001": "a test"}}, indent=1))
     operator.lilyq.require("apply", "old.json")
     broker.api("POST", f"definitions/{vhost.name}", scenario.foreign)
     records = json.dumps(scenario.records).replace("VHOST", vhost.name)

@@ -127,7 +127,7 @@ class Subscriber:
             keys |= {f"retention.{role}_max_messages": limit, f"retention.{role}_max_bytes": BYTES}
         if self.renamed_from:
             keys["renamed_from"] = self.renamed_from
-        return section(f"queue:{self.name}", keys)
+        return "; lilyq:ignore LQ001 a test\n" + section(f"queue:{self.name}", keys)
 
 
 class File(tuple):

@@ -98,7 +98,8 @@ def write_forms(entries, options):
                                "--broker-version", setting("VERSION"), "entries.ini")[1])
     document = {part: [{key: value for key, value in item.items() if key != "vhost"}
                        for item in planned.get(part, [])] for part in PARTS}
-    Path("definitions.json").write_text(json.dumps({part: document[part] for part in PARTS[:-1]}))
+    Path("definitions.json").write_text(json.dumps(
+        {"lilyq_ignore": {"LQ001": "a test"}, **{part: document[part] for part in PARTS[:-1]}}))
     return document, [[*options, file] for file in ("entries.ini", "definitions.json")]
 
 

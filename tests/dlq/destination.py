@@ -25,7 +25,8 @@ CROWDS = "would be over three quarters full"
 def deploy(shop, kind="classic", messages=100, size=1 << 30, delay=300000):
     """Apply the entry `jobs`, which has one bucket."""
     (shop.directory / "lilyq.ini").write_text(
-        f"[queue:jobs]\nexchange_name = work\nrouting_key = job.v1\nqueue_type = {kind}\n"
+        "[queue:jobs] ; lilyq:ignore LQ001 a test\n"
+        f"exchange_name = work\nrouting_key = job.v1\nqueue_type = {kind}\n"
         f"retry_attempts = 1\nretry_backoff_millis = {delay}\nmax_retry_backoff_millis = {delay}\n"
         f"max_message_size_bytes = 1000\nretention.main_max_messages = {messages}\n"
         f"retention.main_max_bytes = {size}\n" + "".join(

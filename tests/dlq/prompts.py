@@ -9,7 +9,7 @@ import sys
 from harness import broker
 from harness.shop import API, BOTH, run_cases
 
-ENTRY = """[queue:orders]
+ENTRY = """[queue:orders] ; lilyq:ignore LQ001 a test
 exchange_name = shop
 routing_key = order
 retry_attempts = {attempts}

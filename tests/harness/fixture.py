@@ -13,6 +13,9 @@ import pika
 
 from harness import broker, program, relay, tap, threads
 
+# After the header of a section, this lets a classic entry with retries have bounds.
+ACCEPTS_BOUNDS = " ; lilyq:ignore LQ001 a test"
+
 
 def entry(name="jobs", limit=1000, dlq_limit=1000, **keys):
     """Return an entry whose routing key is its name and whose main queue has that limit."""
@@ -20,7 +23,8 @@ def entry(name="jobs", limit=1000, dlq_limit=1000, **keys):
     for role, messages in (("main", limit), ("retry_bucket", 1000), ("dead_letter", dlq_limit)):
         keys[f"retention.{role}_max_messages"] = messages
         keys[f"retention.{role}_max_bytes"] = "1GiB"
-    return f"[queue:{name}]\n" + "".join(f"{key} = {value}\n" for key, value in keys.items())
+    return f"[queue:{name}]{ACCEPTS_BOUNDS}\n" + "".join(
+        f"{key} = {value}\n" for key, value in keys.items())
 
 
 def publish(channel, number, exchange="shop", key="jobs"):

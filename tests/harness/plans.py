@@ -75,7 +75,7 @@ class Entry:
             "retention.dead_letter_max_bytes": "1GiB",
         }
         lines = [f"{key} = {value}\n" for key, value in keys.items() if value]
-        return f"[queue:{self.name}]\n{''.join(lines)}"
+        return f"[queue:{self.name}] ; lilyq:ignore LQ001 a test\n{''.join(lines)}"
 
 
 # An entry that only the old plan has, in the change "retire-entry".

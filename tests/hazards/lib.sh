@@ -48,7 +48,7 @@ harden() {
 
 entries() {
     cat <<'DEFAULTS'
-[defaults]
+[defaults] ; lilyq:ignore LQ001 a test
 exchange_name = orders
 retry_attempts = 1
 retry_backoff_millis = 500

@@ -20,7 +20,7 @@ import pika
 from harness import broker, fixture, program
 
 CREATED, PAID, PLACED = "orders.created", "orders.paid", "orders.placed"
-HEADER = "[[rabbitmq.topology.queues]]\n"
+HEADER = "[[rabbitmq.topology.queues]] # lilyq:ignore LQ001 a test\n"
 # The longest that Lily allows. A busy machine exceeds the defaults of 10 seconds.
 TIMEOUTS = {"connection_timeout_secs": 120, "confirm_timeout_secs": 300}
 

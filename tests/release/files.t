@@ -207,7 +207,7 @@ for name in $(release_folders 44a0f29); do
     unreplayed='3 4 5 5' # the events that the interrupted replays had not confirmed
     [[ $name == @(44a0f29|432fd86) ]] || unreplayed='4 5 5'
     release_vhost
-    must apply
+    must apply --ignore LQ001
     check_exports
     [[ $name == @(44a0f29|432fd86) ]] || check_copy
     check_journals

@@ -57,6 +57,7 @@ observe lint lint -o json --fail-on note entries.ini
 observe against diff -o json --against lilyq.ini migrate.ini
 
 release_vhost
+accept_bounds lilyq.ini migrate.ini prune.ini
 management=--management-url=$LILYQ_MANAGEMENT_URL
 unset LILYQ_MANAGEMENT_URL
 observe missing diff -o json

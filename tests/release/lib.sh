@@ -41,6 +41,11 @@ must() {
     ((status == 0)) || bail_out "lilyq $* exited with $status: $err"
 }
 
+# accept_bounds FILE...: the upgrade step for classic entries that have retries and bounds.
+accept_bounds() {
+    sed -i 's/^\[queue:[^]]*\]$/& ; lilyq:ignore LQ001 as before the upgrade/' "$@"
+}
+
 # refill [EXPORT]: empties the queues of "orders", then restores the export.
 refill() {
     api DELETE "queues/$vhost/orders/contents"

@@ -13,6 +13,7 @@ for stored in "$releases"/*/policy-steps; do
     for case in */; do
         case=${case%/}
         restore_state "$case"
+        accept_bounds "$case/new.ini"
         [[ $case == sync-first ]] || fill orders.dlq.v2 "$(baseline_folder)"
         run "$lilyq" "${case%%-*}" --steps "$case/steps.json" "$case/new.ini"
         exits 0 "$case: the saved steps are taken"

@@ -5,12 +5,11 @@ import itertools
 import json
 import threading
 
-from harness import broker, relay
+from harness import broker
 from harness.fixture import entry, publish, run_cases
 from harness.migrations import binding, bindings_of, definitions, queue
 
 from owner_cases import deploy, lilyq, listed, queues, take, words
-from preview_cases import Lagging
 from sections_cases import bindings, exchange
 from sync_cases import save
 
@@ -46,7 +45,8 @@ def retry_in(test, bucket, number):
 
 def as_definitions(test, text):
     save(test, "entries.ini", text)
-    return json.loads(test.lilyq.require("plan", "-o", "definitions", "entries.ini").stdout)
+    planned = json.loads(test.lilyq.require("plan", "-o", "definitions", "entries.ini").stdout)
+    return {**planned, "lilyq_ignore": {"LQ001": "a test"}}
 
 
 DELAYS = {
@@ -121,8 +121,8 @@ def saved_steps_leave_former_buckets(test, consumed):
 
 
 @contextlib.contextmanager
-def publishing(test, source, key, name="jobs"):
-    """Publish until the end of a block that begins once the statistics show it."""
+def publishing(test, source, key):
+    """Publish until the end of a block, which begins with the first message."""
     channel, sent, done = test.vhost.connect(), [], threading.Event()
 
     def loop():
@@ -135,18 +135,11 @@ def publishing(test, source, key, name="jobs"):
     thread = threading.Thread(target=loop, daemon=True)
     thread.start()
     try:
-        await_arrivals(test, name, 1)
+        broker.wait_until(lambda: sent, "a message is published")
         yield sent
     finally:
         done.set()
         thread.join(broker.PATIENCE)
-
-
-def await_arrivals(test, name, count):
-    path = f"queues/{test.vhost.name}/{name}"
-    broker.wait_until(
-        lambda: broker.api("GET", path).get("message_stats", {}).get("publish", 0) >= count,
-        "the statistics show the messages")
 
 
 def subscribed(*keys):
@@ -164,9 +157,11 @@ IN_USE = {
     "rename": (entry(), entry("work", renamed_from="jobs"), "shop", "jobs"),
     "section": (section("a.*"), section("b.*"), "events", "a.paid"),
     "definitions": (subscribed("a", "b"), subscribed("c"), "shop", "b"),
+    "one key of several": (section("a.*, k"), section("b.*, k"), "events", "a.paid"),
 }
 HARMLESS = {
     "a wider pattern": (subscribed("a.paid"), subscribed("a.*"), "shop", "a.paid"),
+    "a narrower pattern": (section("a.*"), section("a.paid"), "events", "a.paid"),
     "a binding stays": (subscribed("a", "b"), subscribed("a", "c"), "shop", "a"),
     "a quiet section": (section("a.*"), section("b.*"), "shop", "jobs"),
     "the default exchange": (subscribed("a"), subscribed("b"), "", "jobs"),
@@ -181,9 +176,12 @@ def refuses_to_replace_a_key_in_use(test, edit, *options):
     with publishing(test, *route) as sent:
         topology = test.vhost.topology()
         said = words(deploy(test, after, *options, status=4).stderr)
-        assert "messages arrive in queue 'jobs'" in said and "run 'lilyq migrate'" in said, said
+        assert "no longer reach queue 'jobs'" in said and "run 'lilyq migrate'" in said, said
         assert test.vhost.topology() == topology
         lilyq(test, after, "migrate")
+        for command in "sync", "prune":
+            said = words(lilyq(test, after, command, "--yes", status=4).stderr)
+            assert f"key '{route[1]}'" in said and "repeat this run" in said, said
     deploy(test, after)
     assert set(take(test, "work" if edit == "rename" else "jobs")) == set(sent)
 
@@ -199,10 +197,8 @@ def replaces_a_key_that_loses_nothing(test, edit):
 def replaces_a_key_whose_publishers_have_stopped(test):
     deploy(test, entry())
     test.fill(range(5))
-    await_arrivals(test, "jobs", 5)
-    test.fill([5])  # which the statistics show only during the run
     deploy(test, entry(routing_key="new"))
-    assert take(test, "jobs") == [*range(6)]
+    assert take(test, "jobs") == [*range(5)]
 
 
 def takes_the_word_that_publishers_have_stopped(test):
@@ -213,14 +209,55 @@ def takes_the_word_that_publishers_have_stopped(test):
     deploy(test, subscribed("b"), "--publishers-stopped")
 
 
-def refuses_a_new_key_without_rates(test, *way):
+def ends_a_subscription_that_is_in_use(test):
+    deploy(test, subscribed("a", "b"))
+    test.vhost.channel.queue_declare("audit", durable=True)
+    test.vhost.channel.queue_bind("audit", "shop", "b")
+    with publishing(test, "shop", "b"):
+        lilyq(test, subscribed("a"), "apply")
+        assert "former key" not in deploy(test, subscribed("a")).stderr
+    assert [key for _, key, _ in bindings_of(test)] == ["a"]
+
+
+def refuses_a_revert_while_the_new_key_is_in_use(test):
     deploy(test, subscribed("a"))
-    with relay.Relay(broker.setting("API_PORT"), Lagging, [], (b"=rates_mode", b"=node")) as api:
-        test.lilyq.ports["API_PORT"] = api.port
-        assert "no message rates" in words(deploy(test, subscribed("b"), status=4).stderr)
-        lilyq(test, subscribed("b"), *way)
-        deploy(test, subscribed("b"))
-    assert [key for _, key, _ in bindings_of(test)] == ["b"]
+    lilyq(test, subscribed("b"), "apply")
+    with publishing(test, "shop", "b"):
+        assert "key 'b'" in deploy(test, subscribed("a"), status=4).stderr
+    deploy(test, subscribed("a"))
+    assert not [line for line in listed(test) if line.startswith("replaced")]
+
+
+def says_that_a_preview_makes_no_check(test):
+    deploy(test, subscribed("a"))
+    with publishing(test, "shop", "a"):
+        result = lilyq(test, subscribed("b"), "sync", "--preview", status=3)
+    assert "a preview cannot check" in words(result.stdout + result.stderr), result
+
+
+def checks_a_key_without_side_effects_of_a_policy(test):
+    """The policy would make the queue of the check refuse messages, or dead-letter them."""
+    test.vhost.channel.queue_declare("dead", durable=True)
+    test.set_policy("^lilyq", {"max-length": 0, "overflow": "reject-publish-dlx",
+                               "dead-letter-exchange": "", "dead-letter-routing-key": "dead"})
+    deploy(test, section("a.*"))
+    with publishing(test, "events", "a.paid") as sent:
+        deploy(test, section("a.paid"))
+    assert (take(test, "jobs"), take(test, "dead")) == (sent, [])
+
+
+def holds_back_each_binding_that_takes_a_pattern_over(test):
+    def split(**keys):
+        return definitions(*map(queue, keys), bindings=[
+            binding("amq.topic", name, key) for name, key in keys.items()])
+
+    deploy(test, split(jobs="a.*"))
+    after = split(jobs="b", made="a.made", failed="a.failed.#")
+    assert "use sync" in lilyq(test, after, "apply", status=4).stderr
+    steps = json.loads(lilyq(test, after, "sync", "-n", "-o", "json", "--publishers-stopped",
+                             status=3).stdout)["steps"]
+    assert {step["name"] for step in steps[-3:-1]} == {"made", "failed"}, steps
+    deploy(test, after, "--publishers-stopped")
 
 
 def events(name, kind=None):
@@ -274,8 +311,11 @@ CASES = [
     *((replaces_a_key_that_loses_nothing, edit) for edit in HARMLESS),
     (replaces_a_key_whose_publishers_have_stopped,),
     (takes_the_word_that_publishers_have_stopped,),
-    (refuses_a_new_key_without_rates, "migrate"),
-    (refuses_a_new_key_without_rates, "sync", "--yes", "--publishers-stopped"),
+    (ends_a_subscription_that_is_in_use,),
+    (refuses_a_revert_while_the_new_key_is_in_use,),
+    (says_that_a_preview_makes_no_check,),
+    (checks_a_key_without_side_effects_of_a_policy,),
+    (holds_back_each_binding_that_takes_a_pattern_over,),
     *((leaves_former_buckets_to_the_next_sync, edit, "shop") for edit in DELAYS),
     (leaves_former_buckets_to_the_next_sync, "definitions", "shop", "--whole-file"),
     (leaves_former_buckets_to_the_next_sync, "quorum", None),

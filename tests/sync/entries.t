@@ -11,7 +11,8 @@ export LILYQ_URL=$url LILYQ_MANAGEMENT_URL=http://127.0.0.1:$BROKER_API_PORT
 # write BUCKET_LENGTH NAME...: entries with an exchange each. A word with '=' is a line.
 write() {
     local word
-    printf '%s\n' '[broker]' 'owner = shop' '[defaults]' 'retry_attempts = 3' \
+    printf '%s\n' '[broker]' 'owner = shop' '[defaults] ; lilyq:ignore LQ001 a test' \
+        'retry_attempts = 3' \
         retention.{main,dead_letter}_max_messages' = 1000' \
         retention.{main,retry_bucket,dead_letter}_max_bytes' = 1GiB' \
         "retention.retry_bucket_max_messages = $1"

@@ -21,8 +21,9 @@ def run_toml(test, kind, *arguments, status=0, **keys):
     for role in "main", "retry_bucket", "dead_letter":
         keys[f"retention.{role}_max_messages"] = 1000
         keys[f"retention.{role}_max_bytes"] = 1 << 30
-    test.file.with_name("lily.toml").write_text("[[rabbitmq.topology.queues]]\n" + "".join(
-        f"{key} = {json.dumps(value)}\n" for key, value in keys.items()))
+    test.file.with_name("lily.toml").write_text(
+        "[[rabbitmq.topology.queues]] # lilyq:ignore LQ001 a test\n"
+        + "".join(f"{key} = {json.dumps(value)}\n" for key, value in keys.items()))
     result = test.run("[broker]\nmanage_external = yes\n", *arguments, status=status)
     return " ".join((result.stdout + result.stderr).split())
 

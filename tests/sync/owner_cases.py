@@ -702,7 +702,7 @@ def changes_a_shared_policy(test):
     lilyq(test, sharing("mail", narrow), "diff", owner="post")
 
 
-def warns_of_a_ttl_for_the_queues_of_another_owner(test, kind):
+def refuses_a_ttl_for_the_queues_of_another_owner(test, kind):
     def with_ttl(pattern):
         stale = policy("stale", pattern, message_ttl=8000)
         if kind == "policy":
@@ -719,19 +719,21 @@ def warns_of_a_ttl_for_the_queues_of_another_owner(test, kind):
     deploy(test, definitions(*(queue(f"jobs.{i}") for i in range(5))), owner="post")
     warning = re.compile(f"{kind} .stale. will set message-ttl to 8000 for queue .jobs.0.*2 more")
     for form in ("text", "markdown", "json"):
-        assert warning.search(said("^jobs", f"sync --dry-run -o {form}", 3)), form
+        assert warning.search(said("^jobs", f"sync --dry-run -o {form} --ignore LQ040", 3)), form
     assert "will set" not in said("^jobs$", "apply --dry-run", 3)
-    assert warning.search(said("^jobs", "apply --dry-run", 3))
-    assert warning.search(said("^jobs", "apply"))
+    assert "of owner 'post'" in said("^jobs", "apply", 4)
+    assert warning.search(said("^jobs", "apply --dry-run --ignore LQ040", 3))
+    assert warning.search(said("^jobs", "apply --ignore LQ040"))
     assert "will set" not in said("^jobs", "apply")
 
 
-def warns_when_a_deletion_uncovers_a_policy(test):
+def refuses_a_deletion_that_uncovers_a_policy(test):
     stale = policy("stale", "^(jobs|mail)$", expires=9000000)
     cover = {**policy("cover", "^mail$", overflow="drop-head"), "priority": 2}
     deploy(test, definitions(queue("mail")), owner="post")
     assert "will set" not in words(deploy(test, {**JOBS, "policies": [stale, cover]}).stderr)
-    result = deploy(test, {**JOBS, "policies": [stale]})
+    assert "LQ040" in deploy(test, {**JOBS, "policies": [stale]}, status=4).stderr
+    result = deploy(test, {**JOBS, "policies": [stale]}, "--ignore", "LQ040")
     assert "will set expires to 9000000 for queue 'mail'" in words(result.stderr), result
 
 
@@ -951,9 +953,9 @@ CASES = [
     (changes_a_shared_policy,),
     (keeps_the_policy_of_a_bucket_that_a_rename_leaves,),
     (leaves_policies_that_only_look_temporary,),
-    *((warns_of_a_ttl_for_the_queues_of_another_owner, kind)
+    *((refuses_a_ttl_for_the_queues_of_another_owner, kind)
       for kind in ("policy", "operator policy")),
-    (warns_when_a_deletion_uncovers_a_policy,),
+    (refuses_a_deletion_that_uncovers_a_policy,),
     (keeps_an_exchange_for_another_owner,),
     (claims_no_deletion_of_an_exchange_that_comes_into_use,),
     (keeps_an_empty_queue_that_an_application_has_bound,),

@@ -1,5 +1,6 @@
 #include "broker/amqp/consumer.h"
 
+#include "broker/amqp/arguments.h"
 #include "broker/amqp/carrier.h"
 #include "core/base/text.h"
 
@@ -127,6 +128,54 @@ enum lq_status lq_consumer_lock(struct lq_consumer *consumer, const char *name,
     size_t taken = 0;
 
     return lq_consumer_lock_all(consumer, &name, 1, holder, &taken, answer);
+}
+
+enum lq_status lq_consumer_bind_copies(struct lq_consumer *consumer,
+                                       const char *name,
+                                       const struct lq_binding *bindings,
+                                       size_t count, struct lq_answer *answer)
+{
+    /* These outrank a policy, which could make the queue refuse messages, or
+       dead-letter its copies. No exchange has the name of the queue. */
+    const struct lq_argument arguments[] = {
+        {"x-dead-letter-exchange", LQ_LONGSTR, name, 0},
+        {"x-max-length", LQ_INT64, NULL, 10000},
+        {"x-max-length-bytes", LQ_INT64, NULL, INT64_C(1) << 27},
+        {"x-overflow", LQ_LONGSTR, "drop-head", 0},
+        {"x-queue-type", LQ_LONGSTR, "classic", 0}};
+    struct lq_carrier *const carrier = &consumer->carrier;
+    amqp_queue_declare_t declare = {.queue = amqp_cstring_bytes(name),
+                                    .exclusive = true};
+
+    *answer = (struct lq_answer){.kind = LQ_UNSENT};
+    if (!lq_amqp_arguments(carrier->link, arguments, LQ_COUNT_OF(arguments),
+                           NULL, &declare.arguments)) {
+        return LQ_NOMEM;
+    }
+    enum lq_status status =
+        lq_carrier_send(carrier, AMQP_QUEUE_DECLARE_METHOD, &declare);
+
+    for (size_t i = 0; i < count && status == LQ_OK; ++i) {
+        const struct lq_binding *const at = &bindings[i];
+        amqp_queue_bind_t bind = {.queue = declare.queue,
+                                  .exchange = amqp_cstring_bytes(at->source),
+                                  .routing_key =
+                                      amqp_cstring_bytes(at->routing_key)};
+
+        if (!lq_amqp_arguments(carrier->link, at->arguments, at->argument_count,
+                               NULL, &bind.arguments)) {
+            return LQ_NOMEM;
+        }
+        status = lq_carrier_send(carrier, AMQP_QUEUE_BIND_METHOD, &bind);
+    }
+    if (status == LQ_OK) {
+        status = ask(consumer, name, AMQP_QUEUE_DECLARE_METHOD, NULL, answer);
+    }
+    for (size_t i = 0; i < count && status == LQ_OK && answer->kind == LQ_DONE;
+         ++i) {
+        status = ask(consumer, name, AMQP_QUEUE_BIND_METHOD, NULL, answer);
+    }
+    return status;
 }
 
 enum lq_status lq_consumer_unlock(struct lq_consumer *consumer,

@@ -72,6 +72,18 @@ enum lq_status lq_consumer_lock_all(struct lq_consumer *consumer,
                                     const char *holder, size_t *taken,
                                     struct lq_answer *answer) LQ_CHECK;
 
+/*
+ * Declares a short exclusive queue, and binds it with the source, key and
+ * arguments of each binding, in one round trip. When it is full, it drops its
+ * oldest messages, so that no publisher notices it. `answer` is the last that
+ * came. lq_consumer_unlock() deletes the queue.
+ */
+enum lq_status lq_consumer_bind_copies(struct lq_consumer *consumer,
+                                       const char *name,
+                                       const struct lq_binding *bindings,
+                                       size_t count,
+                                       struct lq_answer *answer) LQ_CHECK;
+
 /* Frees a lock: deletes the queue. */
 enum lq_status lq_consumer_unlock(struct lq_consumer *consumer,
                                   const char *name,

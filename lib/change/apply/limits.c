@@ -77,15 +77,12 @@ const char *lq_job_queue_type(const struct lq_job *job,
                               const struct lq_queue *queue)
 {
     const struct lq_live *const live = job->options->live;
-    const char *const type = lq_queue_type_name(queue);
 
-    if (type || !queue->durable || queue->auto_delete) {
-        return type ? type : "classic";
-    }
     if (!live) {
-        return NULL;
+        return lq_queue_type_under(queue, NULL);
     }
-    return live->default_queue_type ? live->default_queue_type : "classic";
+    return lq_queue_type_under(
+        queue, live->default_queue_type ? live->default_queue_type : "classic");
 }
 
 static void check_locator(struct lq_job *job, size_t index,

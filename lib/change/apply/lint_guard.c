@@ -1,6 +1,6 @@
 #include "change/apply/lint_guard.h"
 
-#include "change/apply/policy_guard.h"
+#include "change/steps/deployed.h"
 #include "compare/lint/binding_keys.h"
 #include "core/base/scratch.h"
 #include "core/policy/transition.h"
@@ -71,9 +71,31 @@ static bool exists(const struct lq_outcome *outcome)
 }
 
 /*
- * What a broker holds as far as AMQP shows it. AMQP shows no bindings, so a
- * planned binding counts as there if both its ends are. LQ_OK or LQ_NOMEM.
+ * Whether the queues that AMQP has found show a planned binding. Only those of
+ * an entry do: their names and arguments repeat the keys of its own bindings,
+ * and its buckets repeat the key of the main queue.
  */
+static bool shows_binding(const struct lq_live *found,
+                          const struct lq_binding *binding)
+{
+    const struct lq_logical *const logical = binding->logical;
+
+    if (!logical || !lq_live_exchange(found, binding->source) ||
+        !lq_live_queue(found, binding->destination)) {
+        return false;
+    }
+    if (binding->role != LQ_ROLE_MAIN) {
+        return true;
+    }
+    for (size_t i = 0; i < logical->bucket_count; ++i) {
+        if (lq_live_queue(found, logical->buckets[i].queue_name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What a broker holds as far as AMQP shows it. LQ_OK or LQ_NOMEM. */
 static enum lq_status shown_over_amqp(const struct lq_topology *plan,
                                       const struct lq_apply_report *report,
                                       struct lq_arena *arena,
@@ -84,12 +106,8 @@ static enum lq_status shown_over_amqp(const struct lq_topology *plan,
     const enum lq_status status = lq_live_of(&found, arena, out);
 
     for (size_t i = 0; status == LQ_OK && i < plan->binding_count; ++i) {
-        const struct lq_binding *const at = &plan->bindings[i];
-
-        if (lq_live_exchange(out, at->source) &&
-            (at->to_exchange ? lq_live_exchange(out, at->destination) != NULL
-                             : lq_live_queue(out, at->destination) != NULL)) {
-            lq_array_add(&bindings, at, arena);
+        if (shows_binding(out, &plan->bindings[i])) {
+            lq_array_add(&bindings, &plan->bindings[i], arena);
         }
     }
     found.bindings = bindings.items;

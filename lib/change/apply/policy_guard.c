@@ -3,6 +3,7 @@
 #include "change/loss/held.h"
 #include "change/loss/neighbour_limits.h"
 #include "change/loss/neighbours.h"
+#include "change/loss/readers.h"
 #include "core/base/text.h"
 #include "core/state/planned.h"
 
@@ -70,28 +71,6 @@ enum lq_status lq_change_guard(struct lq_session *session,
         }
     }
     return lq_arena_status(change->arena, status);
-}
-
-void lq_live_take_operator_policy(struct lq_live *live,
-                                  const struct lq_record *record, bool deletes)
-{
-    const struct lq_array old = live->operator_policies;
-    struct lq_policy wanted;
-    const struct lq_live_policy *policy =
-        !deletes && lq_record_policy(record, live->arena, &wanted)
-            ? lq_live_policy_of(&wanted, live->arena)
-            : NULL;
-
-    lq_array_init(&live->operator_policies, old.item_size);
-    if (policy) {
-        lq_array_add(&live->operator_policies, &policy, live->arena);
-    }
-    for (size_t i = 0; i < old.count; ++i) {
-        policy = lq_live_policy_at(&old, i);
-        if (!lq_json_text_is(record->fields, "name", policy->name)) {
-            lq_array_add(&live->operator_policies, &policy, live->arena);
-        }
-    }
 }
 
 enum lq_status lq_policy_require_tag(const struct lq_client *client,
@@ -162,9 +141,14 @@ enum lq_status lq_policy_guard(struct lq_policy_job *job,
     }
     lq_vhost_change_add(&change, &after);
     lq_session_use(&session, job->client);
-    const enum lq_status status =
+    enum lq_status status =
         lq_change_guard(&session, &change, false, consent, &losses);
+    const size_t errors = job->diags->error_count;
 
+    if (status == LQ_OK) {
+        status = lq_refuse_cut_readers(&session, &change);
+        job->conflict |= job->diags->error_count > errors;
+    }
     lq_session_close(&session);
     for (size_t i = 0; i < losses.count; ++i) {
         const struct lq_message_loss *const loss = lq_array_at(&losses, i);

@@ -486,13 +486,66 @@ static void check_overflow(struct loss_search *search,
     lq_loss_describe(
         &loss, (struct lq_loss_sentence){"queue ", will->queue->name, effect},
         search->arena);
-    /* LQ034 judges an overridden argument, and a begun run must be finished */
-    if (is_ignored && !lq_is_resumed(search, will) &&
-        !lq_str_equal_or_null(lq_live_text(will->queue, "x-overflow"),
-                              "reject-publish")) {
-        loss.remedy = "if dropping is meant, use drop-head";
-    }
     lq_loss_add(search, loss);
+}
+
+/* Whether a policy of the later state asks for at-least-once for a queue. */
+static bool still_asks(const struct loss_search *search, const char *policy,
+                       const char *queue)
+{
+    const struct lq_ready_policy *const later =
+        lq_map_get(&search->after->policies.policies.by_name, policy);
+    const struct lq_live_argument *const strategy =
+        later ? lq_live_argument(&later->policy->definition,
+                                 "dead-letter-strategy")
+              : NULL;
+
+    return strategy && lq_str_equal(strategy->text, "at-least-once") &&
+           lq_regex_match(later->pattern, queue) == LQ_MATCH_YES;
+}
+
+/* Only one policy applies, so a new one can end at-least-once by mistake. */
+static void check_strategy(struct loss_search *search,
+                           const struct lq_queue_node *was,
+                           const struct lq_queue_node *will)
+{
+    static const char strategy[] = "x-dead-letter-strategy";
+    const struct lq_live_policy *const old =
+        lq_setting_of(&was->facts, strategy).policy;
+
+    if (!old || !lq_limits_of(&was->facts).at_least_once ||
+        lq_has_open_tie(&was->facts.in_force) || !lq_queue_is(will, "quorum") ||
+        lq_is_resumed(search, will) ||
+        !still_asks(search, old->name, will->queue->name)) {
+        return;
+    }
+    const struct lq_array winners = lq_policies_possible(
+        &search->after->policies, false, will->queue, search->arena);
+
+    for (size_t i = 0; i < winners.count; ++i) {
+        const struct lq_live_policy *const next = lq_array_pointer(&winners, i);
+        const struct lq_queue_node under =
+            lq_node_under(search->after, will, false, next);
+
+        /* a strategy that is spelt out is meant, or is LQ050 */
+        if (!next || !under.exchange || lq_queue_text(&under, strategy)) {
+            continue;
+        }
+        struct lq_message_loss loss = {
+            LQ_LOSS_SETTING, was->queue->name,
+            .cause =
+                lq_cause_of(search, &was->facts, &under.facts, strategy + 2),
+            .remedy = "repeat dead-letter-strategy and overflow in the policy "
+                      "that applies; if the change is meant, set its "
+                      "dead-letter-strategy to at-most-once"};
+
+        lq_loss_describe(&loss,
+                         (struct lq_loss_sentence){
+                             "queue ", will->queue->name,
+                             " would lose at-least-once dead-lettering"},
+                         search->arena);
+        lq_loss_add(search, loss);
+    }
 }
 
 void lq_queue_losses(struct loss_search *search,
@@ -516,4 +569,5 @@ void lq_queue_later_losses(struct loss_search *search,
 {
     check_later_route(search, was, will);
     check_overflow(search, was, will);
+    check_strategy(search, was, will);
 }

@@ -86,7 +86,8 @@ static void postpone_routes(const struct lq_prune_case *about,
                             const struct lq_map *needed)
 {
     struct lq_arena *const arena = about->live->arena;
-    const struct lq_map moved = lq_new_routes(about->plan, about->original);
+    const struct lq_new_routes moved =
+        lq_new_routes(about->plan, about->original);
     struct lq_map sources = {.arena = arena};
 
     for (size_t i = 0; i < findings->findings.count; ++i) {
@@ -101,7 +102,7 @@ static void postpone_routes(const struct lq_prune_case *about,
         if (lq_str_equal(entry, at->name)
                 ? lq_map_get(needed, return_id(entry, binding->source,
                                                binding->routing_key, arena)) &&
-                      !lq_map_get(&moved, lq_route_id(*binding, NULL, arena))
+                      lq_routes_taking(&moved, binding).count == 0
                 : lq_map_get(needed, entry) != NULL) {
             postpone(about, at);
             lq_map_keep(&sources, binding->source, at);

@@ -32,28 +32,4 @@ enum lq_status lq_queue_history(struct lq_session *session, const char *queue,
 bool lq_counter_is_recent(const json_t *latest, const json_t *history,
                           const char *counter, struct lq_arena *arena);
 
-/* The totals of the messages that were published in a virtual host. */
-struct lq_publishes_seen {
-    bool is_known;           /* the broker counts them, and has shown them */
-    struct lq_map queues;    /* json_t, by name */
-    struct lq_map exchanges; /* the same */
-};
-
-/* Returns as lq_management_get(). */
-enum lq_status lq_publishes_read(struct lq_session *session,
-                                 struct lq_publishes_seen *out) LQ_CHECK;
-
-/* What has come to a queue, but for dead letters. */
-uint64_t lq_queue_publishes(const struct lq_publishes_seen *seen,
-                            const char *queue);
-
-/* What clients have sent to an exchange itself. */
-uint64_t lq_exchange_publishes(const struct lq_publishes_seen *seen,
-                               const char *exchange);
-
-/* Whether a queue got some in the last 30 s. Returns as lq_management_get(). */
-enum lq_status lq_queue_got_publishes(struct lq_session *session,
-                                      const struct lq_publishes_seen *seen,
-                                      const char *queue, bool *out) LQ_CHECK;
-
 #endif

@@ -74,7 +74,7 @@ enum lilyq_status lilyq_check_names(struct lilyq *run)
     const enum lq_status status =
         ignores
             ? lq_accepted_parse(lq_option_text(run, LILYQ_OPTION_LINT_IGNORE),
-                                &run->diags, &accepted)
+                                &run->config.ignores, &run->diags, &accepted)
             : LQ_NOMEM;
     if (status == LQ_OK) {
         lq_warn_literals(lq_session_chosen(run), &run->config.broker, ignores,

@@ -3,7 +3,6 @@
 #include "change/apply/lint_guard.h"
 #include "change/steps/deployed.h"
 #include "commands/diff/diff.h"
-#include "compare/findings/neighbours.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 
@@ -98,8 +97,6 @@ void lq_advise_remains(const struct lq_apply_request *request,
 {
     static const char *const no_arguments[] = {NULL};
     struct lq_arena *const arena = diags->arena;
-    const struct lq_map accepting =
-        lq_accepting_entries(request->wanted, arena);
     const struct lilyq_source source = {.policies = request->options->policies};
     const struct lq_diff_request comparison = {
         .wanted = request->wanted,
@@ -129,9 +126,6 @@ void lq_advise_remains(const struct lq_apply_request *request,
         } else if (part->live && (differs || !held_only_planned(plan, part)) &&
                    predict(plan, part, &after) == LQ_OK) {
             live = &after;
-            diags->vhost = pair->now.name;
-            lq_warn_shared_keys(plan, live, &accepting, diags);
-            diags->vhost = NULL;
         }
         if (live &&
             lq_find_drift_in(&comparison, pair, live, !differs && !plan->whole,

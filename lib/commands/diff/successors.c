@@ -110,11 +110,13 @@ static bool refuse_backlog(const struct lq_successor_case *about,
     return harm;
 }
 
-/* Refuses to add `added` beside the binding of the same key to `former`. */
+/* Refuses to add `added` beside a binding whose keys it takes over. */
 static void check_moved_key(const struct lq_successor_case *about,
-                            const char *former, const struct lq_binding *added,
+                            const struct lq_binding *old,
+                            const struct lq_binding *added,
                             struct lq_diags *diags)
 {
+    const char *const former = old->destination;
     struct lq_arena *const arena = about->live->arena;
 
     if (lq_exchange_picks_one(lq_live_exchange(about->live, added->source))) {
@@ -124,7 +126,7 @@ static void check_moved_key(const struct lq_successor_case *about,
              BOTH_GET
              ", since key '%s' of exchange '%s' moves from queue '%s' "
              "to queue '%s': use %s, which also deletes the former binding%s",
-             added->routing_key, added->source, former, added->destination,
+             old->routing_key, added->source, former, added->destination,
              lq_only_has(about->vhost->plan->only, former)
                  ? "sync"
                  : lq_format(arena, "'lilyq sync' with a further '--only %s'",
@@ -177,7 +179,7 @@ bool lq_refuse_successors(const struct lq_successor_case *about,
     lq_vhost_revert(&vhost, &renames);
     const struct lq_diff_document drift =
         lq_find_renames(about->wanted, &vhost, live, about->owns_vhost);
-    const struct lq_map routes = lq_new_routes(vhost.plan, live);
+    const struct lq_new_routes routes = lq_new_routes(vhost.plan, live);
 
     if (!about->renames) {
         check_reverts(drift.plan, live, diags);
@@ -192,17 +194,21 @@ bool lq_refuse_successors(const struct lq_successor_case *about,
     }
     for (size_t i = 0; i < drift.diff.findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(&drift.diff, i);
-        const struct lq_binding *const added =
-            at->binding && !at->to_exchange && at->verdict == LQ_VERDICT_DELETE
-                ? lq_map_get(&routes, lq_route_id(*at->binding, NULL, arena))
-                : NULL;
 
-        if (!added || lq_map_get(&suggested, lq_name_entry(at->name, arena)) ||
+        if (!at->binding || at->to_exchange ||
+            at->verdict != LQ_VERDICT_DELETE) {
+            continue;
+        }
+        const struct lq_array taking = lq_routes_taking(&routes, at->binding);
+
+        if (taking.count == 0 ||
+            lq_map_get(&suggested, lq_name_entry(at->name, arena)) ||
             is_retired(about, at->name)) {
             continue;
         }
+        const struct lq_binding *const added = lq_array_pointer(&taking, 0);
         if (!unbinds(about, at->name)) {
-            check_moved_key(about, at->name, added, diags);
+            check_moved_key(about, at->binding, added, diags);
         } else if (refuse_backlog(about, at->name, added, diags)) {
             lq_map_keep(&suggested, at->name, at);
         }

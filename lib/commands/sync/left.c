@@ -3,7 +3,6 @@
 
 #include "change/prune/retire.h"
 #include "change/prune/unwanted.h"
-#include "change/steps/deployed.h"
 #include "commands/diff/retired.h"
 #include "commands/diff/successors.h"
 #include "compare/findings/chosen.h"
@@ -48,14 +47,18 @@ static void list_differences(struct lq_steps_run *run,
                              const struct lq_vhost *vhost)
 {
     struct lq_arena *const arena = run->diags->arena;
-    struct lq_live after = *lq_run_reading(run, vhost);
+    const struct lq_live *const reading = lq_run_reading(run, vhost);
+    const struct lq_prediction *const prediction =
+        lq_run_prediction(run, vhost->name);
+    struct lq_live after = prediction ? prediction->after : *reading;
     /* an object that the owner's list lacks has never been in the files */
     const unsigned unsaid =
         lq_owner_list_of(&after, vhost->all->owner) ? LQ_IS_UNDEFINED : 0U;
     struct lq_diff diff;
 
-    if (lq_live_take_steps(&after, &run->plan.steps) != LQ_OK ||
-        lq_diff_all(lq_whole(vhost->plan), &after, NULL, arena, &diff) !=
+    /* the reading of a part does not ask for it */
+    after.default_queue_type = reading->default_queue_type;
+    if (lq_diff_all(lq_whole(vhost->plan), &after, NULL, arena, &diff) !=
             LQ_OK ||
         lq_diff_listed(lq_whole(vhost->plan), &after, NULL, &diff) != LQ_OK) {
         return;

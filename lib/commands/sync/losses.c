@@ -3,74 +3,11 @@
 
 #include "change/apply/policy_guard.h"
 #include "change/loss/neighbour_limits.h"
+#include "change/loss/readers.h"
 #include "change/prune/retire.h"
-#include "change/steps/deployed.h"
 #include "core/base/text.h"
 
-/* In the order of a run. Each lasts long enough for its state to do harm. */
-enum step_phase {
-    PHASE_DECLARE,
-    PHASE_REPLACE,
-    PHASE_OPERATOR_POLICIES,
-    PHASE_MOVED_KEYS,
-    PHASE_DELETE_POLICIES,
-    PHASE_DELETE
-};
-
-/* One vhost while it is checked. */
-struct vhost_check {
-    struct lq_steps_run *run;
-    const char *vhost; /* as in a step */
-    struct lq_steps steps;
-    struct lq_run_part *migration; /* that these steps have; or NULL */
-    struct lq_vhost_change change;
-    size_t ordered; /* the last state before an operator policy of apply */
-};
-
-static enum step_phase phase_of(const struct lq_step *step)
-{
-    if (step->record) {
-        return PHASE_OPERATOR_POLICIES;
-    }
-    if (step->prunes) {
-        return step->kind == LQ_STEP_DELETE_POLICY ? PHASE_DELETE_POLICIES
-                                                   : PHASE_DELETE;
-    }
-    if (step->takes_key) {
-        return PHASE_MOVED_KEYS;
-    }
-    return step->replaced && !step->queue ? PHASE_REPLACE : PHASE_DECLARE;
-}
-
-/* Adds the state after each phase, and after each deleted operator policy. */
-static void add_states(struct vhost_check *check, struct lq_live live)
-{
-    struct lq_steps taken = check->steps;
-    enum step_phase phase = PHASE_DECLARE;
-
-    for (size_t i = 0; i < check->steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&check->steps, i);
-        const bool deletes = step->kind == LQ_STEP_DELETE_RECORD;
-
-        phase = phase_of(step) > phase ? phase_of(step) : phase;
-        if (step->kind == LQ_STEP_SET_RECORD && !check->migration) {
-            check->ordered = check->change.states.count - 1;
-        }
-        if (step->record) {
-            lq_live_take_operator_policy(&live, step->record, deletes);
-        }
-        taken.items.count = i + 1;
-        if (deletes || i + 1 == check->steps.items.count ||
-            phase_of(step + 1) > phase) {
-            struct lq_live after = live;
-
-            lq_arena_note(live.arena, lq_live_take_steps(&after, &taken));
-            lq_vhost_change_add(&check->change, &after);
-        }
-    }
-}
-
-static void note_retired(const struct vhost_check *check,
+static void note_retired(const struct lq_prediction *check,
                          const struct lq_run_part *deletions)
 {
     struct lq_map retained = {.arena = check->change.arena};
@@ -94,7 +31,7 @@ static void note_retired(const struct vhost_check *check,
 }
 
 /* Notes the drains of prune. A migration checks the room for its own. */
-static void note_awaited(const struct vhost_check *check)
+static void note_awaited(const struct lq_prediction *check)
 {
     for (size_t i = 0; i < check->steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&check->steps, i);
@@ -152,10 +89,11 @@ static struct lq_review_brief brief_of(const struct lq_message_loss *loss,
  * the file leaves its dead-letter settings alone, and a migration takes away
  * what they lead to, the loss is not meant.
  */
-static void list_later_losses(const struct vhost_check *check,
+static void list_later_losses(struct lq_steps_run *run,
+                              const struct lq_prediction *check,
                               const struct lq_array *losses)
 {
-    struct lq_diags *const diags = check->run->diags;
+    struct lq_diags *const diags = run->diags;
 
     for (size_t i = 0; i < losses->count; ++i) {
         const struct lq_message_loss *const loss = lq_array_at(losses, i);
@@ -175,12 +113,12 @@ static void list_later_losses(const struct vhost_check *check,
             lq_warning(diags, NULL, "%s", loss->text);
             lq_warning_brief(diags, brief_of(loss, diags->arena));
         } else if (loss->kind == LQ_LOSS_ALTERNATE) {
-            lq_run_add_risk(check->run, check->vhost, "unbound",
+            lq_run_add_risk(run, check->vhost, "unbound",
                             lq_with_cause(loss, loss->text, diags->arena),
                             brief_of(loss, diags->arena));
         } else {
             lq_run_add_risk(
-                check->run, check->vhost, "dead-letters-dropped",
+                run, check->vhost, "dead-letters-dropped",
                 lq_format(
                     diags->arena,
                     "from now on, a rejected or expired message %s dropped: %s",
@@ -191,135 +129,80 @@ static void list_later_losses(const struct vhost_check *check,
     }
 }
 
-/* With `reviews`, the plan also gets the risks to later messages. */
-static enum lq_status check_vhost(struct vhost_check *check,
-                                  struct lq_session *session,
-                                  const struct lq_live *before, bool reviews)
+/* Gives the plan the risks to later messages, and checks the former keys. */
+static enum lq_status review(struct lq_steps_run *run,
+                             const struct lq_prediction *check,
+                             const struct lq_array *losses)
 {
-    struct lq_steps_run *const run = check->run;
-    struct lq_arena *const arena = run->diags->arena;
+    const struct lq_topology *const plan = check->change.plan;
+    const char *used = NULL;
+
+    list_later_losses(run, check, losses);
+    lq_warn_neighbour_limits(&check->change, run->diags);
+    /* the policies of entries are set first, and as one state */
+    if (!plan || plan->entries || run->wanted.records) {
+        lq_refuse_late_ttls(&check->change.states, check->ordered, run->diags);
+    }
+    const enum lq_status status =
+        run->has_checked_losses ? LQ_OK : lq_run_check_keys(run, check, &used);
+
+    lq_run_warn_unbound(run, check, used);
+    return status;
+}
+
+/* `reviews`: the steps are those of the plan. */
+static enum lq_status check_vhost(struct lq_steps_run *run,
+                                  struct lq_prediction *check, bool reviews)
+{
     const struct lq_run_part *const deletions =
         lq_run_part_in(run, check->vhost, false);
-    const struct lq_vhost *vhost = &run->wanted.first;
+    struct lq_session own = {.figures = true};
+    struct lq_session *const session =
+        check->part && check->part->session.control ? &check->part->session
+                                                    : &own;
     struct lq_array losses;
 
-    while (vhost && !lq_str_equal_or_null(vhost->name, check->vhost)) {
-        vhost = vhost->next;
-    }
-    check->change =
-        lq_vhost_change_of(before, vhost ? vhost->all : NULL, arena);
     check->change.is_rechecked = run->has_checked_losses;
-    add_states(check, *before);
-    if (arena->failed) {
-        return LQ_NOMEM;
-    }
     note_awaited(check);
     if (deletions) {
         note_retired(check, deletions);
     }
-    if (check->migration) {
-        check->change.is_refused = check->migration->is_refused;
-        lq_flows_describe(&check->migration->migration->flows, &check->change,
+    if (check->part && check->migration) {
+        check->change.is_refused = check->part->is_refused;
+        lq_flows_describe(&check->migration->flows, &check->change,
                           &run->consent);
     }
+    lq_survey_enter(&run->survey, check->vhost);
+    lq_session_use(&own, run->survey.client);
     enum lq_status status = lq_change_guard(
         session, &check->change, run->migrate && !run->options->dry_run,
         &run->consent, &losses);
 
-    if (status == LQ_OK && reviews) {
-        list_later_losses(check, &losses);
-        lq_warn_neighbour_limits(&check->change, run->diags);
-        /* the policies of entries are set first, and as one state */
-        if (!vhost || vhost->all->entries || run->wanted.records) {
-            lq_refuse_late_ttls(&check->change.states, check->ordered,
-                                run->diags);
-        }
-        status = lq_run_check_unbound(run, session, check->vhost, &check->steps,
-                                      &check->change);
-    }
-    return status;
-}
-
-/* Uses the reading that the steps were planned from, if there is a reading. */
-static enum lq_status read_and_check(struct vhost_check *check,
-                                     struct lq_run_part *only, bool reviews)
-{
-    struct lq_steps_run *const run = check->run;
-    struct lq_run_part *part =
-        reviews ? lq_run_part_in(run, check->vhost, true) : only;
-    struct lq_session own = {.figures = true};
-    const struct lq_live *before =
-        run->apply && !only
-            ? lq_run_reading(run, &(struct lq_vhost){.name = check->vhost})
-            : NULL;
-    enum lq_status status = LQ_OK;
-
-    if (reviews && !part) {
-        part = lq_run_part_in(run, check->vhost, false);
-    }
-    if (part && part->vhost.all) {
-        before = &part->before;
-        check->migration = part->migration ? part : NULL;
-    }
-    lq_survey_enter(&run->survey, check->vhost);
-    lq_session_use(&own, run->survey.client);
-    if (!before) {
-        status = lq_session_survey(&own);
-        before = &own.live;
-    }
-    if (status == LQ_OK && before->queues.count + before->policies.count > 0) {
-        status = check_vhost(
-            check, part && part->session.control ? &part->session : &own,
-            before, reviews);
+    if (status == LQ_OK) {
+        status = lq_refuse_cut_readers(session, &check->change);
     }
     lq_session_close(&own);
-    return status;
-}
-
-/*
- * Lists a struct vhost_check * for each vhost in which the steps change the
- * topology or an operator policy.
- */
-static struct lq_array group_steps(struct lq_steps_run *run,
-                                   const struct lq_steps *steps)
-{
-    struct lq_arena *const arena = run->diags->arena;
-    struct lq_array checks = {.item_size = sizeof(void *)};
-    struct lq_map by_name = {.arena = arena};
-
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
-        const char *const vhost =
-            step->record ? step->record->vhost : step->vhost;
-        struct vhost_check *check = lq_map_get(&by_name, vhost ? vhost : "");
-
-        if (step->record && step->record->kind != LQ_RECORD_OPERATOR_POLICY) {
-            continue;
-        }
-        if (!check && (check = lq_alloc(arena, sizeof(*check)))) {
-            *check = (struct vhost_check){
-                run, vhost, .steps.items.item_size = sizeof(*step)};
-            lq_map_keep(&by_name, vhost ? vhost : "", check);
-            lq_array_add(&checks, &check, arena);
-        }
-        if (check) {
-            lq_steps_add(&check->steps, step, arena);
-        }
-    }
-    return checks;
+    return status == LQ_OK && reviews ? review(run, check, &losses) : status;
 }
 
 enum lq_status lq_run_check_losses(struct lq_steps_run *run,
                                    const struct lq_steps *steps,
                                    struct lq_run_part *only)
 {
-    const struct lq_array checks = group_steps(run, steps);
+    const bool is_of_plan = steps == &run->plan.steps;
     const size_t errors = run->diags->error_count;
-    enum lq_status status = LQ_OK;
+    struct lq_array predictions;
+    enum lq_status status = lq_run_predict(run, steps, only, &predictions);
 
-    for (size_t i = 0; i < checks.count && status == LQ_OK; ++i) {
-        status = read_and_check(lq_array_pointer(&checks, i), only,
-                                steps == &run->plan.steps);
+    if (is_of_plan) {
+        run->predictions = predictions;
+    }
+    for (size_t i = 0; i < predictions.count && status == LQ_OK; ++i) {
+        struct lq_prediction *const at = lq_array_pointer(&predictions, i);
+
+        if (at->change.states.count > 0) {
+            status = check_vhost(run, at, is_of_plan);
+        }
     }
     run->has_checked_losses = true;
     lq_survey_enter(&run->survey, only ? only->vhost.name : NULL);

@@ -9,6 +9,7 @@
 #include "core/base/shell.h"
 #include "core/base/text.h"
 #include "core/model/removal.h"
+#include "core/state/rekeyed.h"
 #include "core/state/reverts.h"
 
 /* The reverts of a vhost, but for the queues that '--rename' or '--retire'
@@ -452,6 +453,27 @@ static void add_rename_lines(struct lq_steps_run *run,
     }
 }
 
+/* Marks the replaced bindings that renames bring along, by their new names. */
+static void rename_marks(struct lq_steps_run *run,
+                         const struct lq_prediction *prediction)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    const struct lq_map new_names =
+        lq_live_new_names(&prediction->after, arena);
+    const struct lq_owner_list *const list =
+        lq_owner_list_of(&prediction->before, run->wanted.owner);
+    struct lq_line_set marks = lq_line_set_new(arena);
+
+    if (list && new_names.count > 0 && prediction->change.plan) {
+        lq_add_replaced_lines(prediction->change.plan, &prediction->before,
+                              &list->lines, &new_names, &marks);
+    }
+    for (size_t i = 0; i < marks.items.count; ++i) {
+        lq_owner_add_line(&run->owner, prediction->vhost,
+                          lq_line_at(&marks, i));
+    }
+}
+
 /*
  * A rename brings all bindings along, also those that have left the files. And
  * a backlog keeps the keys of a binding that goes.
@@ -487,6 +509,9 @@ enum lq_status lq_run_record_before(struct lq_steps_run *run)
                                   lq_binding_line(step->binding, arena));
             }
         }
+    }
+    for (size_t i = 0; i < run->predictions.count; ++i) {
+        rename_marks(run, lq_array_pointer(&run->predictions, i));
     }
     return lq_owner_record(&run->owner, LQ_BEFORE_WRITES);
 }

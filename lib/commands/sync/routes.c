@@ -44,18 +44,44 @@ static void hold_bindings(struct lq_steps_run *run, struct lq_vhost *vhost,
     vhost->plan = plan;
 }
 
+/* Adds the routes that the steps unbind in a vhost, and that take these over.
+ */
+static void note_unbound(const struct lq_steps_run *run,
+                         const struct lq_vhost *vhost, struct lq_map *unbound)
+{
+    struct lq_arena *const arena = run->diags->arena;
+    const struct lq_live *const live = lq_run_reading(run, vhost);
+    struct lq_new_routes routes = {.plan = NULL}; /* made on first use */
+
+    for (size_t i = 0; i < run->plan.steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&run->plan.steps, i);
+
+        if (!step->prunes || !step->binding ||
+            !lq_str_equal_or_null(step->vhost, vhost->name)) {
+            continue;
+        }
+        if (!routes.plan) {
+            routes = lq_new_routes(vhost->plan, live);
+        }
+        const struct lq_array taking = lq_routes_taking(&routes, step->binding);
+
+        lq_map_keep(unbound, lq_route_id(*step->binding, step->vhost, arena),
+                    step);
+        for (size_t k = 0; k < taking.count; ++k) {
+            const struct lq_binding *const at = lq_array_pointer(&taking, k);
+
+            lq_map_keep(unbound, lq_route_id(*at, step->vhost, arena), step);
+        }
+    }
+}
+
 bool lq_run_hold_moved_keys(struct lq_steps_run *run)
 {
     struct lq_arena *const arena = run->diags->arena;
     struct lq_map unbound = {.arena = arena};
 
-    for (size_t i = 0; i < run->plan.steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&run->plan.steps, i);
-
-        if (step->prunes && step->binding) {
-            lq_map_keep(&unbound,
-                        lq_route_id(*step->binding, step->vhost, arena), step);
-        }
+    for (const struct lq_vhost *at = &run->wanted.first; at; at = at->next) {
+        note_unbound(run, at, &unbound);
     }
     for (struct lq_vhost *at = &run->early.first; at && unbound.count > 0;) {
         struct lq_vhost *const next =

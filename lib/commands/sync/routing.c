@@ -2,12 +2,9 @@
 #include "commands/sync/run.h"
 
 #include "broker/read/status.h"
-#include "change/apply/policy_guard.h"
 #include "change/loss/empty_keys.h"
 #include "change/loss/neighbours.h"
-#include "change/steps/deployed.h"
 #include "change/steps/routing.h"
-#include "compare/findings/neighbours.h"
 #include "compare/lint/introduced.h"
 #include "core/base/scratch.h"
 #include "core/base/text.h"
@@ -63,74 +60,61 @@ static bool may_change_exchanges(const struct lq_steps *steps)
     return false;
 }
 
-/* Lints `after`, once it has the operator policies of the steps too. */
-static enum lq_status check_lint(const struct lq_steps_run *run,
-                                 const struct lq_vhost *vhost,
-                                 const struct lq_live *before,
-                                 struct lq_live after,
-                                 struct lq_introduced *errors)
+/* The reading of a vhost that no step changes; NULL if there is none. */
+static const struct lq_live *reading_of(const struct lq_steps_run *run,
+                                        const struct lq_vhost *vhost)
 {
-    const struct lq_steps *const steps = &run->plan.steps;
+    const struct lq_run_part *const migrated =
+        lq_run_part_in(run, vhost->name, true);
 
-    for (size_t i = 0; i < steps->items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(steps, i);
-
-        if (step->record && step->record->kind == LQ_RECORD_OPERATOR_POLICY &&
-            lq_str_equal(step->record->vhost, after.vhost)) {
-            lq_live_take_operator_policy(&after, step->record,
-                                         lq_step_deletes(step->kind));
-        }
-    }
-    return lq_introduced_find(errors, vhost, before,
-                              steps->items.count > 0 ? &after : before);
+    return migrated ? &migrated->before : lq_run_reading(run, vhost);
 }
 
 static enum lq_status check_vhost(struct lq_steps_run *run,
                                   const struct lq_vhost_pair *pair,
-                                  struct lq_introduced *errors,
-                                  const struct lq_map *accepting)
+                                  struct lq_introduced *errors)
 {
     const struct lq_vhost *const vhost = &pair->now;
-    const struct lq_run_part *const migrated =
-        lq_run_part_in(run, vhost->name, true);
+    const struct lq_prediction *const prediction =
+        lq_run_prediction(run, vhost->name);
+
+    if (!prediction) {
+        const struct lq_live *const live = reading_of(run, vhost);
+
+        /* such a run only warns of the errors that the broker has */
+        return run->migrate && live && live->arena
+                   ? lq_introduced_find(errors, vhost, live, live)
+                   : LQ_OK;
+    }
     const struct lq_run_part *const deletions =
         lq_run_part_in(run, vhost->name, false);
-    const struct lq_run_part *const first = migrated ? migrated : deletions;
-    const struct lq_live *const before =
-        first ? &first->before : lq_run_reading(run, vhost);
+    const struct lq_live *const before = &prediction->before;
     const bool owns_vhost = run->prune && run->prune->owns_vhost;
-    enum lq_status status = LQ_OK;
+    struct lq_live after = prediction->after;
 
-    if (!before || !before->arena) {
-        return LQ_OK;
-    }
-    struct lq_live after = *before;
     after.arena = run->diags->arena;
-    if (run->plan.steps.items.count > 0 &&
-        lq_live_take_steps(&after, &run->plan.steps) != LQ_OK) {
-        return LQ_NOMEM;
-    }
-    if (!owns_vhost && may_change_exchanges(&run->plan.steps)) {
+    if (!owns_vhost && may_change_exchanges(&prediction->steps)) {
         run->refused |= lq_refuse_lost_routes(vhost->all, pair->before, before,
                                               &after, run->diags);
     }
     if (run->migrate) {
         run->refused |=
             lq_refuse_empty_keys(vhost->all, before, &after, run->diags);
-        lq_warn_shared_keys(vhost->plan, &after, accepting, run->diags);
-        status = check_lint(run, vhost, before, after, errors);
     }
+    const enum lq_status status =
+        lq_introduced_find(errors, vhost, before, &after);
+
     return status == LQ_OK && deletions ? check_unbinds(run, deletions, &after)
                                         : status;
 }
 
 enum lq_status lq_run_check_routing(struct lq_steps_run *run)
 {
-    const struct lq_map accepting =
-        lq_accepting_entries(&run->wanted, run->diags->arena);
     const struct lq_array pairs =
         lq_survey_pairs(&run->survey, &run->wanted, run->plan.against);
-    struct lq_introduced errors = {.wanted = &run->wanted, .diags = run->diags};
+    struct lq_introduced errors = {.wanted = &run->wanted,
+                                   .diags = run->diags,
+                                   .only_deletes = !run->migrate};
     struct lq_arena scratch = lq_scratch_of(run->diags->arena);
     enum lq_status status = LQ_OK;
 
@@ -139,7 +123,7 @@ enum lq_status lq_run_check_routing(struct lq_steps_run *run)
         const struct lq_vhost_pair *const pair = lq_array_at(&pairs, i);
 
         run->diags->vhost = pair->now.name;
-        status = check_vhost(run, pair, &errors, &accepting);
+        status = check_vhost(run, pair, &errors);
     }
     run->diags->vhost = NULL;
     run->refused |= lq_introduced_refuse(&errors);

@@ -37,6 +37,19 @@ struct lq_run_part {
     struct lq_steps binds; /* its share of the `held` steps, which come first */
 };
 
+/* The states that some steps lead one vhost through. */
+struct lq_prediction {
+    const char *vhost; /* as in a step */
+    struct lq_steps steps;
+    struct lq_run_part *part;         /* whose reading `before` is; or NULL */
+    struct lq_migrate_job *migration; /* of that part; or NULL */
+    struct lq_live before;
+    struct lq_live after;
+    /* With the states in between; zeroed if `before` has no queue or policy. */
+    struct lq_vhost_change change;
+    size_t ordered; /* its last state before an operator policy of apply */
+};
+
 struct lq_steps_run {
     /* Set by the caller, who zeroes the rest. */
     struct lq_wanted wanted; /* with a plan */
@@ -74,9 +87,10 @@ struct lq_steps_run {
     struct lq_apply_run *applying;
     struct lq_apply_report applied;
     size_t apply_steps; /* how many of the plan's steps are of `applying` */
-    struct lq_records after; /* the records as all steps leave them */
-    bool refused;            /* a planner has found something in the way */
-    bool has_checked_losses; /* of the whole plan */
+    struct lq_records after;     /* the records as all steps leave them */
+    struct lq_array predictions; /* of lq_run_predict(), for the plan's steps */
+    bool refused;                /* a planner has found something in the way */
+    bool has_checked_losses;     /* of the whole plan */
 };
 
 /*
@@ -175,19 +189,41 @@ void lq_run_add_risk(struct lq_steps_run *run, const char *vhost,
                      struct lq_review_brief brief);
 
 /*
- * unbound.c: adds the risks of the unbinds among the steps of one vhost, and an
- * error for each key in use. Returns as a session does.
+ * predict.c: lists a struct lq_prediction * for each vhost that steps change.
+ * These are the steps of the plan, or were just planned again: for the part
+ * `only`, or for NULL by apply. Returns as a session does.
  */
-enum lq_status
-lq_run_check_unbound(struct lq_steps_run *run, struct lq_session *session,
-                     const char *vhost, const struct lq_steps *steps,
-                     const struct lq_vhost_change *change) LQ_CHECK;
+enum lq_status lq_run_predict(struct lq_steps_run *run,
+                              const struct lq_steps *steps,
+                              struct lq_run_part *only,
+                              struct lq_array *out) LQ_CHECK;
+
+/* predict.c: that of the plan for a vhost; NULL if no step changes it. */
+const struct lq_prediction *lq_run_prediction(const struct lq_steps_run *run,
+                                              const char *vhost);
+
+/*
+ * keys_in_use.c: adds an error if publishers use a key that the steps replace,
+ * or if that cannot be checked. Sets `used` to the queue that has such a key.
+ * Returns as a session does.
+ */
+enum lq_status lq_run_check_keys(struct lq_steps_run *run,
+                                 const struct lq_prediction *prediction,
+                                 const char **used) LQ_CHECK;
+
+/*
+ * unbound.c: adds the risks of the unbinds in one vhost, except those of the
+ * queue `refused`, which may be NULL.
+ */
+void lq_run_warn_unbound(struct lq_steps_run *run,
+                         const struct lq_prediction *prediction,
+                         const char *refused);
 
 /*
  * losses.c: sets `refused` if steps lose messages that the user has not agreed
- * to. For the steps of the plan, also lists the risks to later messages. Other
- * steps were just planned again, for the part `only`, or for NULL by apply.
- * Returns as a session does.
+ * to. For the steps of the plan, also sets `predictions`, and lists the risks
+ * to later messages. The arguments are those of lq_run_predict(). Returns as a
+ * session does.
  */
 enum lq_status lq_run_check_losses(struct lq_steps_run *run,
                                    const struct lq_steps *steps,
@@ -259,8 +295,8 @@ enum lq_status lq_run_delete_first_shovels(struct lq_steps_run *run) LQ_CHECK;
 
 /*
  * routing.c: sets `refused` if the steps would keep messages from a neighbour's
- * queue, or from a binding that stays. Warns of the retries that neighbours get
- * too. LQ_OK, or as lq_management_get().
+ * queue, or from a binding that stays, or would add an error of lint.
+ * LQ_OK, or as lq_management_get().
  */
 enum lq_status lq_run_check_routing(struct lq_steps_run *run) LQ_CHECK;
 

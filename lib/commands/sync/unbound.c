@@ -2,7 +2,6 @@
 #include "commands/sync/run.h"
 
 #include "change/steps/replaced.h"
-#include "commands/sync/arrivals.h"
 #include "compare/findings/unplanned.h"
 #include "core/base/text.h"
 #include "core/state/planned.h"
@@ -40,9 +39,8 @@ struct unbinding {
     const struct lq_binding *binding;
     const struct lq_queue_graph *before;
     const struct lq_queue_graph *after;
-    struct lq_map new_keys; /* a key that the run binds, by ends_of() */
-    struct lq_new_bindings added;
-    struct lq_map refused; /* set of the queues with a key in use */
+    struct lq_map new_keys;   /* a key that the run binds, by ends_of() */
+    struct lq_map new_routes; /* set of the lq_route_id() of these bindings */
 };
 
 static const char *ends_of(const struct lq_binding *binding,
@@ -65,7 +63,7 @@ static bool changes_key(const struct unbinding *it)
         key = entry->routing_key;
     }
     return key && !lq_str_equal(key, old->routing_key) &&
-           !lq_map_get(&it->added.routes, lq_route_id(*old, NULL, it->arena));
+           !lq_map_get(&it->new_routes, lq_route_id(*old, NULL, it->arena));
 }
 
 /* Words the `outcome` for some keys; `will`: whether they may still arrive. */
@@ -210,7 +208,7 @@ static void warn_of_unbinding(const struct unbinding *it, bool prunes)
     /* nobody publishes to the DLQ of an entry */
     const bool is_dlq = !lq_str_equal(lq_name_entry(name, it->arena), name);
 
-    if ((is_dlq && it->run->wanted.owner) || lq_map_get(&it->refused, name)) {
+    if (is_dlq && it->run->wanted.owner) {
         return;
     }
     const bool is_dropped = warn_if_dropped(it, keys);
@@ -232,16 +230,14 @@ static void warn_of_unbinding(const struct unbinding *it, bool prunes)
     }
 }
 
-/* Fills in `new_keys` and `added`. */
+/* Fills in `new_keys` and `new_routes`. */
 static void note_new_bindings(struct unbinding *it,
                               const struct lq_steps *steps)
 {
     struct lq_arena *const arena = it->arena;
     struct lq_binding_index bound = {it->before->live, {.arena = arena}};
-    struct lq_map listed = {.arena = arena};
 
-    it->new_keys = it->added.routes = listed;
-    lq_array_init(&it->added.queues, sizeof(const char *));
+    it->new_keys = it->new_routes = (struct lq_map){.arena = arena};
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
 
@@ -257,46 +253,34 @@ static void note_new_bindings(struct unbinding *it,
         }
         lq_map_keep(&it->new_keys, ends_of(step->binding, arena),
                     former.routing_key);
-        lq_map_keep(&it->added.routes, lq_route_id(former, NULL, arena), step);
-        if (!former.to_exchange &&
-            lq_str_equal(lq_name_entry(step->name, arena), step->name) &&
-            lq_map_keep(&listed, step->name, step) == step) {
-            lq_array_add(&it->added.queues, &step->name, arena);
-        }
+        lq_map_keep(&it->new_routes, lq_route_id(former, NULL, arena), step);
     }
 }
 
-enum lq_status lq_run_check_unbound(struct lq_steps_run *run,
-                                    struct lq_session *session,
-                                    const char *vhost,
-                                    const struct lq_steps *steps,
-                                    const struct lq_vhost_change *change)
+void lq_run_warn_unbound(struct lq_steps_run *run,
+                         const struct lq_prediction *prediction,
+                         const char *refused)
 {
-    struct lq_arena *const arena = change->arena;
+    const struct lq_vhost_change *const change = &prediction->change;
+    const struct lq_steps *const steps = &prediction->steps;
     const struct lq_queue_graph *const states = change->states.items;
     struct unbinding it = {.run = run,
-                           .arena = arena,
-                           .vhost = vhost,
+                           .arena = change->arena,
+                           .vhost = prediction->vhost,
                            .change = change,
                            .before = states,
-                           .after = &states[change->states.count - 1],
-                           .refused.arena = arena};
-    enum lq_status status = LQ_OK;
+                           .after = &states[change->states.count - 1]};
 
     note_new_bindings(&it, steps);
-    if (run->apply && !run->migrate->publishers_stopped &&
-        !run->has_checked_losses) {
-        status = lq_refuse_keys_in_use(session, change, &it.added, &it.refused);
-    }
     for (size_t i = 0; i < steps->items.count; ++i) {
         const struct lq_step *const step = lq_step_at(steps, i);
 
         it.binding = step->binding;
         /* the deletion of an exchange, or of a bucket, has a risk of its own */
         if (step->kind == LQ_STEP_UNBIND && step->role != LQ_ROLE_RETRY &&
-            lq_live_exchange(it.after->live, it.binding->source)) {
+            lq_live_exchange(it.after->live, it.binding->source) &&
+            !lq_str_equal_or_null(it.binding->destination, refused)) {
             warn_of_unbinding(&it, step->prunes);
         }
     }
-    return status;
 }

@@ -70,8 +70,10 @@ static bool may_copy_messages(const struct lq_live *live)
 struct shared_search {
     const struct lq_topology *whole;
     const struct lq_live *live;
-    struct lq_map others; /* of lq_neighbour_queues() */
-    struct lq_map found;  /* struct lq_shared_key, by the name of any queue */
+    struct lq_map others;  /* of lq_neighbour_queues() */
+    struct lq_map chosen;  /* struct lq_queue of the plan, by name */
+    struct lq_map routes;  /* set of the queues and routes in `found` */
+    struct lq_array found; /* struct lq_shared_key */
 };
 
 /*
@@ -90,7 +92,8 @@ static const struct lq_queue_edge *check_key(struct shared_search *search,
         .is_retry = from->purpose == LQ_PURPOSE_WAITING &&
                     (from->in || (from->hints & LQ_HINT_RETRY)),
         .is_foreign = lq_map_get(&search->others, from->queue->name),
-        .exchange = from->exchange};
+        .exchange = from->exchange,
+        .key = first->key.text};
     struct lq_few names = {.count = 0};
     size_t length = 0;
 
@@ -102,10 +105,6 @@ static const struct lq_queue_edge *check_key(struct shared_search *search,
             (shared.is_retry ||
              lq_name_ends(name, LQ_DEAD_LETTER_QUEUE_SUFFIX, &length))) {
             lq_few_add(&names, lq_format(arena, "'%s'", lq_shown(arena, name)));
-            shared.has_entry |=
-                !shared.is_retry ||
-                lq_live_queue(live, lq_name_join(arena, name,
-                                                 LQ_DEAD_LETTER_QUEUE_SUFFIX));
         }
     }
     /* a former bucket of the files gets no further retries */
@@ -117,7 +116,16 @@ static const struct lq_queue_edge *check_key(struct shared_search *search,
     for (const struct lq_queue_edge *at = first; at != end; at = at->next_out) {
         const char *const name = at->to->queue->name;
 
-        if (at->certain && !lq_map_get(&search->others, name)) {
+        shared.queue = lq_map_get(&search->chosen, name);
+        if (!at->certain || !shared.queue ||
+            lq_map_get(&search->others, name) ||
+            !(shared.is_retry || shared.queue->role == LQ_ROLE_DEAD_LETTER)) {
+            continue;
+        }
+        const char *const route =
+            lq_format(arena, "%s\n%s\n%s", name, shared.exchange, shared.key);
+
+        if (lq_map_keep(&search->routes, route, route) == route) {
             shared.text = lq_format(
                 arena,
                 "each %s through exchange '%s' with key '%s' reaches both "
@@ -125,13 +133,7 @@ static const struct lq_queue_edge *check_key(struct shared_search *search,
                 shared.is_retry ? "retry" : "dead letter",
                 lq_shown(arena, from->exchange), lq_shown(arena, at->key.text),
                 lq_shown(arena, name), lq_few_text(&names, arena));
-            struct lq_shared_key *const kept = lq_map_keep(
-                &search->found, name, lq_clone(arena, &shared, sizeof(shared)));
-
-            /* a mere foreign binding must not hide an error */
-            if (kept && !kept->has_entry && !kept->is_foreign) {
-                *kept = shared;
-            }
+            lq_array_add(&search->found, &shared, arena);
         }
     }
     return end;
@@ -141,9 +143,12 @@ struct lq_array lq_shared_keys(const struct lq_topology *plan,
                                const struct lq_live *deployed)
 {
     struct lq_arena *const arena = deployed->arena;
-    struct lq_array out = {.item_size = sizeof(struct lq_shared_key)};
-    struct shared_search search = {
-        .whole = lq_whole(plan), .live = deployed, .found.arena = arena};
+    struct shared_search search = {.whole = lq_whole(plan),
+                                   .live = deployed,
+                                   .chosen.arena = arena,
+                                   .routes.arena = arena,
+                                   .found.item_size =
+                                       sizeof(struct lq_shared_key)};
     struct lq_queue_graph graph;
 
     if (may_copy_messages(deployed)) {
@@ -151,47 +156,15 @@ struct lq_array lq_shared_keys(const struct lq_topology *plan,
     }
     if (search.others.count == 0 ||
         lq_queue_graph_build(deployed, arena, &graph) != LQ_OK) {
-        return out;
+        return search.found;
+    }
+    for (size_t i = 0; i < plan->queue_count; ++i) {
+        lq_map_keep(&search.chosen, plan->queues[i].name, &plan->queues[i]);
     }
     for (size_t i = 0; i < graph.count; ++i) {
         for (const struct lq_queue_edge *at = graph.nodes[i].out; at;) {
             at = check_key(&search, at);
         }
     }
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &plan->queues[i];
-        struct lq_shared_key *const shared =
-            lq_map_get(&search.found, queue->name);
-
-        if (shared &&
-            (shared->is_retry || queue->role == LQ_ROLE_DEAD_LETTER)) {
-            shared->queue = queue;
-            lq_array_add(&out, shared, arena);
-        }
-    }
-    return out;
-}
-
-bool lq_is_plain_subscriber(const struct lq_shared_key *shared)
-{
-    return shared->queue->logical && !shared->has_entry && !shared->is_foreign;
-}
-
-void lq_warn_shared_keys(const struct lq_topology *plan,
-                         const struct lq_live *deployed,
-                         const struct lq_map *accepting, struct lq_diags *diags)
-{
-    const struct lq_array found = lq_shared_keys(plan, deployed);
-
-    for (size_t i = 0; i < found.count; ++i) {
-        const struct lq_shared_key *const at = lq_array_at(&found, i);
-
-        if (lq_is_plain_subscriber(at) &&
-            !lq_map_get(accepting, at->queue->logical->entry->name)) {
-            lq_warning(diags, at->queue->place,
-                       "%s: give each service that retries an exchange of its "
-                       "own; " LQ_SEE_SAME_EVENT,
-                       at->text);
-        }
-    }
+    return search.found;
 }

@@ -23,31 +23,18 @@ struct lq_map lq_neighbour_queues(const struct lq_topology *plan,
 struct lq_shared_key {
     const struct lq_queue *queue;
     bool is_retry;        /* else the queues are the DLQs of entries */
-    bool has_entry;       /* a neighbour's queue belongs to an entry */
     bool is_foreign;      /* the messages come from a neighbour's queue */
     const char *exchange; /* through which they come */
+    const char *key;      /* with which they come */
     const char *text;     /* a printable sentence that names the queues */
 };
 
 /*
  * Returns a struct lq_shared_key for each such queue of a plan or its chosen
- * part. `deployed` is the virtual host with the plan in it, and its arena notes
- * a lack of memory.
+ * part, and each of its routes. `deployed` is the virtual host with the plan in
+ * it, and its arena notes a lack of memory.
  */
 struct lq_array lq_shared_keys(const struct lq_topology *plan,
                                const struct lq_live *deployed);
-
-/*
- * Whether the retries of an entry reach only such queues of neighbours as
- * belong to no entry. Those may just keep a record, so that is no error of
- * lint, but a foreign binding.
- */
-bool lq_is_plain_subscriber(const struct lq_shared_key *shared);
-
-/* Warns of each of those, except for the entries in `accepting`, by name. */
-void lq_warn_shared_keys(const struct lq_topology *plan,
-                         const struct lq_live *deployed,
-                         const struct lq_map *accepting,
-                         struct lq_diags *diags);
 
 #endif

@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/model/own.h"
+#include "core/routing/router.h"
 #include "core/state/planned.h"
 
 /* One call of lq_judge_unplanned(). */
@@ -328,11 +329,12 @@ void lq_judge_unplanned(const struct lq_unplanned_case *about,
     lq_diff_remove(diff, LQ_VERDICT_UNSAID, NULL, arena);
 }
 
-struct lq_map lq_new_routes(const struct lq_topology *plan,
-                            const struct lq_live *live)
+struct lq_new_routes lq_new_routes(const struct lq_topology *plan,
+                                   const struct lq_live *live)
 {
     struct lq_binding_index bound = {live, {.arena = live->arena}};
-    struct lq_map routes = {.arena = live->arena};
+    struct lq_new_routes routes = {
+        plan, live, {.item_size = sizeof(void *)}, {.arena = live->arena}};
 
     for (size_t i = 0; i < plan->binding_count; ++i) {
         const struct lq_binding *const at = &plan->bindings[i];
@@ -342,8 +344,72 @@ struct lq_map lq_new_routes(const struct lq_topology *plan,
             lq_binding_index_has(&bound, at) == LQ_LIVE_NO &&
             !lq_live_queue(live, lq_name_join(live->arena, at->destination,
                                               LQ_TEMPORARY_SUFFIX))) {
-            lq_map_keep(&routes, lq_route_id(*at, NULL, live->arena), at);
+            lq_map_keep(&routes.by_id, lq_route_id(*at, NULL, live->arena), at);
+            lq_array_add(&routes.list, &at, live->arena);
         }
     }
     return routes;
+}
+
+/*
+ * Whether a plan binds the queue of `former` with all its keys, or all those of
+ * `pattern`. That is NULL for a fanout exchange, where any binding will do.
+ */
+static bool keeps_keys(const struct lq_topology *plan,
+                       const struct lq_binding *former, const char *pattern)
+{
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
+
+        if (!lq_str_equal(at->source, former->source) ||
+            !lq_str_equal(at->destination, former->destination)) {
+            continue;
+        }
+        if (!pattern ||
+            lq_topic_match(at->routing_key, lq_topic_keys(pattern)) ==
+                LQ_MATCH_YES ||
+            lq_topic_match(at->routing_key,
+                           lq_topic_keys(former->routing_key)) ==
+                LQ_MATCH_YES) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct lq_array lq_routes_taking(const struct lq_new_routes *routes,
+                                 const struct lq_binding *former)
+{
+    struct lq_arena *const arena = routes->live->arena;
+    const struct lq_binding *const same =
+        lq_map_get(&routes->by_id, lq_route_id(*former, NULL, arena));
+    const struct lq_live_exchange *const source =
+        lq_live_exchange(routes->live, former->source);
+    const char *const type =
+        source ? lq_routing_type(source) : lq_predeclared_type(former->source);
+    const bool is_topic = lq_str_equal_or_null(type, "topic");
+    struct lq_array taking = {.item_size = sizeof(void *)};
+
+    if (same) {
+        lq_array_add(&taking, &same, arena);
+    }
+    if (!is_topic && (!lq_str_equal_or_null(type, "fanout") ||
+                      keeps_keys(routes->plan, former, NULL))) {
+        return taking;
+    }
+    for (size_t i = 0; i < routes->list.count; ++i) {
+        const struct lq_binding *const at = lq_array_pointer(&routes->list, i);
+
+        if (at == same || !lq_str_equal(at->source, former->source) ||
+            lq_str_equal(at->destination, former->destination)) {
+            continue;
+        }
+        if (!is_topic || (lq_topic_match(at->routing_key,
+                                         lq_topic_keys(former->routing_key)) !=
+                              LQ_MATCH_NO &&
+                          !keeps_keys(routes->plan, former, at->routing_key))) {
+            lq_array_add(&taking, &at, arena);
+        }
+    }
+    return taking;
 }

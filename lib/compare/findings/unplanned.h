@@ -32,13 +32,28 @@ bool lq_finding_is_stray(const struct lq_finding *finding);
 const char *lq_route_id(struct lq_binding binding, const char *vhost,
                         struct lq_arena *arena);
 
+/* The bindings of main queues that a plan has and a broker lacks. */
+struct lq_new_routes {
+    const struct lq_topology *plan;
+    const struct lq_live *live; /* whose arena is used */
+    struct lq_array list;       /* const struct lq_binding * */
+    struct lq_map by_id;        /* the same, by lq_route_id() */
+};
+
 /*
- * The bindings of main queues that a plan has and `live` lacks, by their
- * lq_route_id(), in the arena of `live`. Those of a queue whose replacement is
- * unfinished may only be coming back, and are left out.
+ * Those of a queue whose replacement is unfinished may only be coming back, and
+ * are left out.
  */
-struct lq_map lq_new_routes(const struct lq_topology *plan,
-                            const struct lq_live *live);
+struct lq_new_routes lq_new_routes(const struct lq_topology *plan,
+                                   const struct lq_live *live);
+
+/*
+ * Lists each const struct lq_binding * of `routes` that takes keys over from a
+ * binding which has left the plan. The two need only overlap, unless the plan
+ * still gives the former queue those keys.
+ */
+struct lq_array lq_routes_taking(const struct lq_new_routes *routes,
+                                 const struct lq_binding *former);
 
 /* Whether a plan binds anything with the exchange and the key of `binding`. */
 bool lq_plan_has_key(const struct lq_topology *plan,

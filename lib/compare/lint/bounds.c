@@ -43,6 +43,7 @@ static bool report_missing_unit(struct lq_lint_run *run,
         return false;
     }
     run->severity = &error;
+    run->identity.cause = lq_field_name(size.field);
     lq_lint_found(run, LQ_LINT_BYTES_BELOW_MESSAGE, logical, size.field,
                   "%s counts bytes, not KiB or MiB: %s %s a larger message",
                   number_text(run, size), holder, harm);

@@ -163,6 +163,21 @@ static void check_limits(struct lq_lint_run *run,
     }
 }
 
+void lq_lint_full_main(struct lq_lint_run *run,
+                       const struct lq_logical *logical)
+{
+    if (logical->bucket_count > 0 && lq_lint_refuses_retries(logical)) {
+        lq_lint_found(
+            run, LQ_LINT_LOSS_FULL_MAIN, logical, LQ_QUEUE_TYPE,
+            "a message whose delay of %s ends while the main queue is "
+            "full (%" PRIu64 " messages or %" PRIu64
+            " bytes) is lost: a classic bucket dead-letters it at most "
+            "once, and the full queue refuses it",
+            delays(run, logical), logical->entry->main_max_messages,
+            logical->entry->main_max_bytes);
+    }
+}
+
 void lq_lint_loss(struct lq_lint_run *run, const struct lq_logical *logical)
 {
     const struct lq_entry *const entry = logical->entry;
@@ -170,15 +185,6 @@ void lq_lint_loss(struct lq_lint_run *run, const struct lq_logical *logical)
 
     if (logical->bucket_count > 0 && quorum) {
         check_quorum(run, logical);
-    } else if (logical->bucket_count > 0 && lq_lint_refuses_retries(logical)) {
-        lq_lint_found(
-            run, LQ_LINT_LOSS_FULL_MAIN, logical, LQ_QUEUE_TYPE,
-            "a message whose delay of %s ends while the main queue is "
-            "full (%" PRIu64 " messages or %" PRIu64
-            " bytes) is lost: a classic bucket dead-letters it at most "
-            "once, and the full queue refuses it",
-            delays(run, logical), entry->main_max_messages,
-            entry->main_max_bytes);
     } else if (logical->bucket_count == 0) {
         /*
          * A consumer hands a message over with the expiration that it came

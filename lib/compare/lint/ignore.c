@@ -184,7 +184,7 @@ void lq_lint_ignores(struct lq_lint_run *run)
     for (size_t i = 0; i < run->topology->logical_count; ++i) {
         const struct lq_logical *const logical = &run->topology->logicals[i];
 
-        if (!lq_lint_refuses_retries(logical)) {
+        if (logical->bucket_count == 0 || !lq_lint_refuses_retries(logical)) {
             (void)lq_ignores_reason(&ignores, logical->entry, LQ_QUEUE_TYPE,
                                     LQ_LINT_LOSS_FULL_MAIN);
         }

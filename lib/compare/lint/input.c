@@ -29,6 +29,7 @@ struct lint_input {
     struct lq_array general;   /* those that name no vhost */
     struct lq_array of_sections; /* for lint_entries(): lint/sections.h */
     const struct lq_live *state; /* `before` or `after` of the request */
+    bool is_for_run;             /* lq_lint_errors() asks */
     /* Gives a lint of the files the types of others' exchanges; or NULL. */
     const struct lq_live *broker;
 };
@@ -116,6 +117,7 @@ static struct lq_lint_settings settings_of(const struct lint_input *input,
         .broker = &config->broker,
         .chosen = mark_chosen(vhost, input->arena),
         .only_errors = input->request->only_errors,
+        .is_for_run = input->is_for_run,
         .accepted = input->accepted,
         .sections = config->route_sections,
         .of_sections = input->of_sections,
@@ -429,13 +431,11 @@ static enum lq_status read_queues(const struct lint_input *input,
 {
     const struct lilyq_source *const source = input->request->options->source;
 
-    if (input->state) {
+    if (vhost && input->state) {
         *out = *input->state;
         check->is_deployed = true;
         check->file = lq_wanted_file(input->request->wanted);
-        if (vhost) {
-            check->shared_keys = lq_shared_keys(vhost->all, out);
-        }
+        check->shared_keys = lq_shared_keys(vhost->all, out);
         return LQ_OK;
     }
     const enum lq_status status = vhost ? read_input(input, vhost->all, out)
@@ -466,6 +466,9 @@ static enum lq_status lint_queues(struct lint_input *input,
                                   .wanted = input->request->wanted,
                                   .chosen = vhost ? vhost->plan : NULL,
                                   .only_errors = input->request->only_errors,
+                                  .is_for_run = input->is_for_run,
+                                  .is_before_run =
+                                      input->request->before != NULL,
                                   .accepted = input->accepted,
                                   .is_part = name != NULL};
 
@@ -695,7 +698,9 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
     if (!first->plan && !all_queues) {
         return lq_error(diags, NULL, "there is no plan to judge");
     }
-    status = lq_accepted_parse(request->accepted, diags, &input.accepted);
+    status =
+        lq_accepted_parse(request->accepted, &request->wanted->config->ignores,
+                          diags, &input.accepted);
     if (status == LQ_OK) {
         status = lq_read_broker_version(request->options->broker_version, diags,
                                         &input.version);
@@ -739,9 +744,11 @@ enum lq_status lq_lint_errors(const struct lq_lint_request *request,
                                .arena = arena,
                                .warnings.arena = arena,
                                .general.item_size = sizeof(struct lq_diag),
+                               .is_for_run = true,
                                .state = request->after ? request->after
                                                        : request->before};
     enum lq_status status = lq_accepted_parse(request->wanted->accepted,
+                                              &request->wanted->config->ignores,
                                               request->diags, &input.accepted);
 
     errors.options = &no_options;
@@ -750,8 +757,7 @@ enum lq_status lq_lint_errors(const struct lq_lint_request *request,
         return status;
     }
     /* as in lq_lint_input(), only the files alone lint sections as a graph */
-    if (!vhost ||
-        (vhost->all->entries && !(vhost->all->only_sections && input.state))) {
+    if (vhost->all->entries && !(vhost->all->only_sections && input.state)) {
         read_warnings(&input);
         return lint_queues(&input, vhost, out);
     }

@@ -30,8 +30,8 @@ enum lq_status lq_lint_input(const struct lq_lint_request *request,
                              struct lq_lint_report *out) LQ_CHECK;
 
 /*
- * Finds only the errors of the files for one virtual host. With `vhost` NULL,
- * finds those of all queues of `before`. Of the request, it needs only
+ * Finds only the errors of the files for one virtual host, each cause as a
+ * finding of its own. Of the request, it needs only
  * `wanted`, `diags` and the state. No I/O. LQ_OK, LQ_INVALID or LQ_NOMEM.
  */
 enum lq_status lq_lint_errors(const struct lq_lint_request *request,

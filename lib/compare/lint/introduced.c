@@ -1,234 +1,109 @@
-/*
- * An entry's error comes from its keys, which a broker does not show. So the
- * broker has an error of the files already if one of these holds:
- *
- * 1. A lint of the broker alone finds that code for the same entry or queue.
- * 2. A lint of the files on the present broker finds it, and the run declares
- *    nothing that this finding is about.
- * 3. It is about the spelling of a name or key that the broker has.
- * 4. It is about a binding that the broker has, with a key that does not fit
- *    the present type of its exchange either, or which an unfinished
- *    replacement of that exchange has yet to restore.
- */
 #include "compare/lint/introduced.h"
 
-#include "compare/lint/binding_keys.h"
+#include "compare/lint/deployed.h"
+#include "compare/lint/identity.h"
 #include "compare/lint/input.h"
 #include "core/base/shell.h"
 #include "core/model/names.h"
-#include "core/state/planned.h"
 
 /* So many errors of each kind are printed. */
 #define SHOWN_MAX 10
 
-/* What a broker shows before the run. */
-struct present_errors {
-    const struct lq_live *live;
-    struct lq_policies policies; /* of `live` */
-    struct lq_map ids;           /* set of error_id() */
-    struct lq_map declared; /* set of the queues and entries that the run adds
-                               or binds; for an entry, also changes */
-    bool shares_key;        /* some queues share their retries */
-    struct lq_map migrated; /* set of the entries and queues with a temporary
-                               queue, whose bindings prove nothing */
-    struct lq_binding_index bindings; /* of `live` */
-    struct lq_key_judge judge;        /* likewise */
-};
-
-/* Is equal for findings with one code about one entry, queue or text. */
-static const char *error_id(enum lq_lint_code code, const char *subject,
-                            struct lq_arena *arena)
+/*
+ * Lints the files as a state has them, which is the `before` or `after` of the
+ * request. Returns as lq_lint_errors().
+ */
+static enum lq_status lint_deployed(struct lq_lint_request request,
+                                    const struct lq_vhost *vhost,
+                                    const struct lq_map *new_names,
+                                    struct lq_lint_report *out)
 {
-    return lq_format(arena, "%d %s", (int)code, lq_name_entry(subject, arena));
+    const struct lq_vhost deployed = lq_vhost_as_deployed(
+        vhost, request.before ? request.before : request.after, new_names,
+        request.before != NULL);
+    struct lq_wanted wanted = *request.wanted;
+    struct lq_config config = *wanted.config;
+
+    /* the state has the objects of the sections, as far as they are deployed */
+    config.route_sections.count = 0;
+    wanted.config = &config;
+    request.wanted = &wanted;
+    return request.diags->arena->failed
+               ? LQ_NOMEM
+               : lq_lint_errors(&request, &deployed, out);
 }
 
-static const char *subject_of(const struct lq_lint_finding *finding)
+static bool is_about_spelling(const struct lq_lint_finding *finding)
 {
-    return finding->group ? finding->group : finding->text;
+    return finding->code == LQ_LINT_NAME_AS_WRITTEN ||
+           finding->code == LQ_LINT_RESERVED_NAME;
 }
 
-/* Whether a finding about an entry's queue holds for its present type too. */
-static bool holds_for_type(const struct present_errors *present,
-                           const struct lq_lint_finding *finding,
-                           const struct lq_live_queue *queue)
+/* A broker has the error of any spelling that one of its names or keys has. */
+static void add_spelling(struct lq_finding_set *errors, const char *queue,
+                         const char *text)
 {
-    const enum lq_target now = lq_target_of_type(queue->type);
-    const enum lq_target planned =
-        lq_target_of(finding->logical->entry->queue_type);
+    struct lq_lint_finding finding = {
+        .code = LQ_LINT_NAME_AS_WRITTEN,
+        .identity = {.queue = queue, .cause = text}};
 
-    if (finding->code != LQ_LINT_POLICY_DELETES) {
-        return finding->code != LQ_LINT_OVERFLOW_POLICY || now == planned;
-    }
-    const struct lq_in_force a =
-        lq_policies_find(&present->policies, now, queue->name);
-    const struct lq_in_force b =
-        lq_policies_find(&present->policies, planned, queue->name);
-    return a.policy.policy == b.policy.policy &&
-           a.operator_policy.policy == b.operator_policy.policy;
+    lq_finding_set_add(errors, &finding);
 }
 
-/* Whether a finding of the files is about objects that the run leaves alone. */
-static bool is_in_place(const struct present_errors *present,
-                        const struct lq_lint_finding *finding)
-{
-    const struct lq_live_queue *const member =
-        finding->member ? lq_live_queue(present->live, finding->member) : NULL;
-
-    /* a finding that names a queue comes from the policies and routes */
-    if (member) {
-        return holds_for_type(present, finding, member);
-    }
-    return !finding->member && finding->group &&
-           !lq_map_get(&present->declared, finding->group) &&
-           !(finding->other &&
-             lq_map_get(&present->declared, finding->other->entry->name));
-}
-
-/* Fills in the sets. Returns as lq_lint_errors(). */
+/* Fills in the errors of a state. Returns as lq_lint_errors(). */
 static enum lq_status find_present(const struct lq_introduced *found,
                                    const struct lq_vhost *vhost,
-                                   struct present_errors *present)
+                                   const struct lq_live *before,
+                                   struct lq_finding_set *out)
 {
     struct lq_arena *const arena = found->diags->arena;
-    const struct lq_live *const live = present->live;
-    const struct lq_lint_request request = {
-        .wanted = found->wanted, .before = live, .diags = found->diags};
-    struct lq_diff diff;
-    enum lq_status status = lq_policies_init(&present->policies, live, arena);
+    const struct lq_live live = lq_live_restored(vhost->all, before, arena);
+    struct lq_lint_report report;
 
-    if (status == LQ_OK) {
-        status = lq_diff(vhost->plan, live, arena, &diff);
+    if (arena->failed) {
+        return LQ_NOMEM;
     }
-    for (size_t i = 0; status == LQ_OK && i < diff.findings.count; ++i) {
-        const struct lq_finding *const at = lq_diff_at(&diff, i);
+    const enum lq_status status = lint_deployed(
+        (struct lq_lint_request){
+            .wanted = found->wanted, .before = &live, .diags = found->diags},
+        vhost, &out->new_names, &report);
 
-        if (lq_finding_kind(at->code) <= LILYQ_DIFFERENT &&
-            lq_finding_mender(at)) {
-            lq_map_keep(&present->declared,
-                        at->logical ? at->logical->entry->name : at->name, at);
+    for (size_t i = 0; status == LQ_OK && i < report.findings.count; ++i) {
+        const struct lq_lint_finding *const at = lq_lint_at(&report, i);
+
+        /* a finding at a key of an entry is about the text in the files */
+        if (at->field == LQ_FIELD_COUNT || !is_about_spelling(at)) {
+            lq_finding_set_add(out, at);
         }
     }
-    for (size_t i = 0; i < live->queues.count; ++i) {
-        const char *const original =
-            lq_original_name(lq_live_queue_at(live, i)->name, arena);
-
-        if (original) {
-            lq_map_keep(&present->migrated, lq_name_entry(original, arena),
-                        live);
-        }
+    for (size_t i = 0; i < live.exchanges.count; ++i) {
+        add_spelling(out, "", lq_live_exchange_at(&live, i)->name);
     }
-    for (int with_files = 0; status == LQ_OK && with_files < 2; ++with_files) {
-        struct lq_lint_report report;
+    for (size_t i = 0; i < live.queues.count; ++i) {
+        add_spelling(out, "", lq_live_queue_at(&live, i)->name);
+    }
+    for (size_t i = 0; i < live.bindings.count; ++i) {
+        const struct lq_live_binding *const at = lq_live_binding_at(&live, i);
 
-        status = lq_lint_errors(&request, with_files ? vhost : NULL, &report);
-        for (size_t i = 0; status == LQ_OK && i < report.findings.count; ++i) {
-            const struct lq_lint_finding *const at = lq_lint_at(&report, i);
-
-            present->shares_key |=
-                !with_files && at->code == LQ_LINT_SHARED_ROUTING_KEY;
-            if (!with_files || is_in_place(present, at)) {
-                lq_map_keep(&present->ids,
-                            error_id(at->code, subject_of(at), arena), at);
-            }
-        }
+        add_spelling(out, lq_name_entry(at->destination, arena),
+                     at->routing_key);
     }
     return status;
 }
 
-/* Whether the broker has a name, or binds a queue of an entry with that key. */
-static bool has_literal(const struct lq_live *live, const char *entry,
-                        const char *literal)
-{
-    const char *const queues[] = {
-        entry, lq_name_join(live->arena, entry, LQ_DEAD_LETTER_QUEUE_SUFFIX)};
-
-    for (size_t i = 0; i < LQ_COUNT_OF(queues); ++i) {
-        for (const struct lq_live_binding *at =
-                 lq_live_bindings_to(live, queues[i]);
-             at; at = at->next) {
-            if (lq_str_equal(at->routing_key, literal)) {
-                return true;
-            }
-        }
-    }
-    return lq_live_queue(live, literal) || lq_live_exchange(live, literal);
-}
-
-/* The name that an entry or queue has before the run. */
-static const char *former_name(const struct lq_live *after, const char *name)
-{
-    const struct lq_live_queue *const queue =
-        after ? lq_live_queue(after, name) : NULL;
-
-    return queue && queue->old_name ? queue->old_name : name;
-}
-
-/* Whether a binding is there, and its key does not fit, before the run. */
-static bool has_misfit(struct present_errors *present,
-                       const struct lq_live *after, struct lq_binding binding)
-{
-    if (!binding.to_exchange) {
-        binding.destination = former_name(after, binding.destination);
-    }
-    if (lq_binding_index_has(&present->bindings, &binding) != LQ_LIVE_NO &&
-        lq_key_misfit(&present->judge, binding.source, binding.routing_key)) {
-        return true;
-    }
-    /* a refusal would leave an exchange missing whose replacement has begun */
-    binding.source = lq_backup_name(binding.source, present->ids.arena);
-    return lq_binding_index_has(&present->bindings, &binding) == LQ_LIVE_YES;
-}
-
-static bool is_present(struct present_errors *present,
-                       const struct lq_live *after,
-                       const struct lq_lint_finding *finding)
-{
-    const struct lq_live *const live = present->live;
-    struct lq_arena *const arena = present->ids.arena;
-    const char *const name = former_name(after, subject_of(finding));
-    const bool has_error =
-        lq_map_get(&present->ids, error_id(finding->code, name, arena));
-
-    if (lq_map_get(&present->migrated, name)) {
-        return true;
-    }
-    /* the broker's lint names the team that retries, and the files' lint does
-       not find a subscriber under its former name */
-    if (finding->code == LQ_LINT_SHARED_ROUTING_KEY && !finding->other &&
-        name != subject_of(finding) && present->shares_key) {
-        return true;
-    }
-    if (finding->binding) {
-        return has_misfit(present, after, *finding->binding);
-    }
-    if (finding->literal) {
-        return has_literal(live, name, finding->literal);
-    }
-    if (!finding->other) {
-        return has_error;
-    }
-    /* a broker's lint gives the error of a pair to either of the two */
-    const char *const other = former_name(after, finding->other->entry->name);
-    return lq_live_queue(live, name) && lq_live_queue(live, other) &&
-           (has_error ||
-            lq_map_get(&present->ids, error_id(finding->code, other, arena)));
-}
-
-/*
- * Adds the problem for one error, and notes how to accept it. `known` says that
- * the broker has the error; NULL: the run would introduce it.
- */
+/* Adds the problem for one error, and notes how to accept a new one. */
 static void report(struct lq_introduced *found,
-                   const struct lq_lint_finding *finding, const char *known)
+                   const struct lq_lint_finding *finding, bool is_known)
 {
     struct lq_arena *const arena = found->diags->arena;
     const char *const code = lq_lint_rule(finding->code)->code;
     const char *const label = lq_lint_label(finding, arena);
 
-    if (known) {
-        if (++found->known_count <= SHOWN_MAX) {
-            lq_warning(found->diags, &finding->place, "%s %s%s; %s", code,
-                       label, finding->text, known);
+    if (is_known) {
+        if (!found->only_deletes && ++found->known_count <= SHOWN_MAX) {
+            lq_warning(found->diags, &finding->place,
+                       "%s %s%s; the broker has this error already", code,
+                       label, finding->text);
         }
         return;
     }
@@ -264,35 +139,30 @@ enum lq_status lq_introduced_find(struct lq_introduced *found,
                                   const struct lq_live *after)
 {
     struct lq_arena *const arena = found->diags->arena;
-    struct present_errors present = {.live = before,
-                                     .ids.arena = arena,
-                                     .declared.arena = arena,
-                                     .migrated.arena = arena,
-                                     .bindings = {before, {.arena = arena}},
-                                     .judge.live = before};
-    const char *const known =
-        after ? "the broker has this error already"
-              : "the broker has these queues already, and only the management "
-                "API shows whether their bindings are new";
+    const struct lq_lint_request request = {
+        .wanted = found->wanted, .after = after, .diags = found->diags};
+    const struct lq_map no_names = {.arena = arena};
+    struct lq_finding_set present = {no_names, no_names};
+    struct lq_finding_set reported = present;
     struct lq_lint_report errors;
-    enum lq_status status = lq_lint_errors(
-        &(struct lq_lint_request){
-            .wanted = found->wanted, .after = after, .diags = found->diags},
-        vhost, &errors);
+    enum lq_status status =
+        found->only_deletes ? lint_deployed(request, vhost, &no_names, &errors)
+                            : lq_lint_errors(&request, vhost, &errors);
 
     if (status != LQ_OK || errors.counts[LILYQ_SEVERITY_ERROR] == 0) {
         return status;
     }
     if (after != before) {
-        status = find_present(found, vhost, &present);
+        present.new_names = after ? lq_live_new_names(after, arena) : no_names;
+        status = find_present(found, vhost, before, &present);
     }
     for (size_t i = 0; status == LQ_OK && i < errors.findings.count; ++i) {
         const struct lq_lint_finding *const at = lq_lint_at(&errors, i);
 
-        if (!at->reason) {
+        if (!at->reason && !lq_finding_set_has(&reported, at)) {
+            lq_finding_set_add(&reported, at);
             report(found, at,
-                   after == before || is_present(&present, after, at) ? known
-                                                                      : NULL);
+                   after == before || lq_finding_set_has(&present, at));
         }
     }
     return lq_arena_status(arena, status);
@@ -323,8 +193,9 @@ bool lq_introduced_refuse(const struct lq_introduced *found)
         }
     }
     lq_error(found->diags, NULL,
-             "this run would introduce %s of lint%s: correct the cause, or "
-             "accept the harm with --ignore %s",
+             "this run would introduce %s of lint%s: correct the cause, "
+             "accept it in the file as lilyq-lint(7) shows, or accept the harm "
+             "with --ignore %s",
              lq_counted(arena, found->count, "error"),
              found->count > SHOWN_MAX ? ", of which only the first are shown"
                                       : "",

@@ -1,6 +1,7 @@
 /*
- * The errors of lint that a run would introduce. An error that the broker has
- * already is only a warning, so that a running deployment goes on. No I/O.
+ * The errors of lint that a run would introduce. These are the errors after the
+ * run, less those before it. An error that the broker has already is only a
+ * warning, so that a running deployment goes on. No I/O.
  */
 #ifndef LQ_LINT_INTRODUCED_H
 #define LQ_LINT_INTRODUCED_H
@@ -16,6 +17,8 @@
 struct lq_introduced {
     const struct lq_wanted *wanted;
     struct lq_diags *diags;
+    /* The run declares nothing, so what the broker lacks has no error. */
+    bool only_deletes;
     size_t count;        /* of the errors that the run would introduce */
     size_t known_count;  /* of those that the broker has */
     struct lq_few names; /* "LQ003:QUEUE" for each of the former, for a shell */

@@ -1,5 +1,6 @@
 #include "compare/lint/run.h"
 
+#include "compare/lint/identity.h"
 #include "core/base/text.h"
 #include "core/model/entry.h"
 
@@ -33,13 +34,14 @@ void lq_lint_found(struct lq_lint_run *run, enum lq_lint_code code,
                                       .logical = logical,
                                       .group = entry->name,
                                       .member = run->member,
-                                      .literal = run->literal,
+                                      .identity = run->identity,
                                       .field = field};
     va_list args;
 
     if (field != LQ_FIELD_COUNT && !(entry->inherited & lq_field_bit(field))) {
         finding.place = lq_field_place(entry, field, run->arena);
     }
+    run->identity = (struct lq_lint_identity){0};
     va_start(args, format);
     add(run, finding, format, args);
     va_end(args);
@@ -120,40 +122,52 @@ const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,
                        : &none;
 }
 
+/* What add_shared() tells findings apart by, if they name `logical`. */
+static struct lq_lint_finding key_of(const struct lq_lint_run *run,
+                                     const struct lq_lint_finding *finding,
+                                     const struct lq_logical *logical)
+{
+    if (run->settings->is_for_run) {
+        return *finding;
+    }
+    return (struct lq_lint_finding){.code = finding->code,
+                                    .group = logical->entry->name};
+}
+
 /* Adds what the graph has found, unless the entry's own checks have too. */
 static void add_shared(struct lq_lint_run *run)
 {
     const struct lq_array *const shared = &run->settings->shared;
-    const struct lq_logical *const first = run->topology->logicals;
-    bool(*const has)[LQ_LINT_CODE_COUNT] =
-        shared->count > 0
-            ? lq_alloc_array(run->arena, run->topology->logical_count,
-                             sizeof(*has))
-            : NULL;
+    struct lq_finding_set found = {.limits.arena = run->arena};
+    struct lq_lint_finding key;
 
-    for (size_t i = 0; has && i < run->findings.count; ++i) {
+    for (size_t i = 0; shared->count > 0 && i < run->findings.count; ++i) {
         const struct lq_lint_finding *const at = lq_array_at(&run->findings, i);
 
         if (at->logical) {
-            has[at->logical - first][at->code] = true;
+            key = key_of(run, at, at->logical);
+            lq_finding_set_add(&found, &key);
         }
         if (at->other) {
-            has[at->other - first][at->code] = true;
+            key = key_of(run, at, at->other);
+            lq_finding_set_add(&found, &key);
         }
     }
-    for (size_t i = 0; has && i < shared->count; ++i) {
+    for (size_t i = 0; i < shared->count; ++i) {
         const struct lq_lint_finding *const at = lq_array_at(shared, i);
 
-        if (!has[at->logical - first][at->code]) {
-            has[at->logical - first][at->code] = true;
-            run->member = at->member;
-            run->severity = &at->severity;
-            lq_lint_found(run, at->code, at->logical,
-                          at->code == LQ_LINT_SHARED_ROUTING_KEY
-                              ? LQ_ROUTING_KEY
-                              : LQ_FIELD_COUNT,
-                          "queue '%s': %s", at->member, at->text);
+        key = key_of(run, at, at->logical);
+        if (lq_finding_set_has(&found, &key)) {
+            continue;
         }
+        lq_finding_set_add(&found, &key);
+        run->member = at->member;
+        run->severity = &at->severity;
+        run->identity = at->identity;
+        lq_lint_found(run, at->code, at->logical,
+                      at->code == LQ_LINT_SHARED_ROUTING_KEY ? LQ_ROUTING_KEY
+                                                             : LQ_FIELD_COUNT,
+                      "queue '%s': %s", at->member, at->text);
     }
     run->member = NULL;
     run->severity = NULL;
@@ -255,6 +269,7 @@ enum lq_status lq_lint(const struct lq_topology *topology,
         if (!settings->only_errors) {
             lq_lint_loss(&run, logical);
         }
+        lq_lint_full_main(&run, logical);
         lq_lint_bounds(&run, logical);
         lq_lint_times(&run, logical);
         lq_lint_lifetime(&run, logical);

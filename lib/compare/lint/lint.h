@@ -149,16 +149,24 @@ struct lq_accepted {
     const char *queues; /* a name, in which '*' is any text */
     const char *text;   /* as the user wrote it, printable */
     bool used;
+    const char *reason;    /* that a file gives; NULL: it is an option */
+    struct lq_place place; /* in that file */
 };
 
 /*
- * Parses lines of the form "CODE[,CODE...][:QUEUE]" (NULL: none) into an array
- * of struct lq_accepted. LQ_OK, LQ_NOMEM, or LQ_INVALID with all errors.
+ * Parses lines of the form "CODE[,CODE...][:QUEUE]" (NULL: none), and the
+ * struct lq_json_ignore in `of_files`, into an array of struct lq_accepted.
+ * LQ_OK, LQ_NOMEM, or LQ_INVALID with all errors.
  */
-enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
+enum lq_status lq_accepted_parse(const char *lines,
+                                 const struct lq_array *of_files,
+                                 struct lq_diags *diags,
                                  struct lq_array *out) LQ_CHECK;
 
-/* The text of the first that accepts a finding, or NULL. Marks all that do. */
+/*
+ * The reason, or else the text, of the first that accepts a finding; or NULL.
+ * Marks all that do.
+ */
 const char *lq_accepted_find(const struct lq_array *accepted,
                              enum lq_lint_code code, const char *queue);
 
@@ -177,11 +185,20 @@ struct lq_lint_settings {
     const bool *chosen; /* for each entry whether to report what is about it;
                            NULL: report everything */
     bool only_errors;   /* finds no warnings and no notes */
+    bool is_for_run;    /* as in struct lq_vhost_lint */
     struct lq_array accepted; /* struct lq_accepted */
     /* struct lq_lint_finding: what lint/vhost.h finds in the entries' queues */
     struct lq_array shared;
     struct lq_array sections;    /* struct lq_route_section, of the input */
     struct lq_array of_sections; /* the result of lq_section_findings() */
+};
+
+/* What tells a finding from others of its code. Each member may be zero. */
+struct lq_lint_identity {
+    const char *queue; /* that is harmed, if that is not the finding's own */
+    const char *other; /* a second queue that gets the same messages */
+    const char *cause; /* a setting, a name, or an lq_route_cause() */
+    int64_t limit;     /* the value of that setting, if a lower one is worse */
 };
 
 /* One thing that a rule found. */
@@ -202,9 +219,7 @@ struct lq_lint_finding {
     size_t order;              /* its number in the order of finding */
     const char *vhost;         /* in a report on several; or NULL */
     const char *external;      /* without `queue`: what '--ignore' may name */
-    const char *literal;  /* the name or key that LQ044 is about; or NULL */
-    /* The binding whose key does not fit its exchange's type; or NULL. */
-    const struct lq_binding *binding;
+    struct lq_lint_identity identity;
     /* The section that it is about, whose comments may accept it; or NULL. */
     const struct lq_route_section *section;
 };

@@ -64,10 +64,14 @@ void lq_lint_literals(struct lq_lint_run *run, const struct lq_logical *logical)
             describe(lq_key_of(field), logical->entry, run->arena);
 
         if (text) {
-            run->literal = text_of(lq_key_of(field), logical->entry);
+            const bool is_key =
+                field == LQ_ROUTING_KEY || field == LQ_DEAD_LETTER_ROUTING_KEY;
+
+            run->identity = (struct lq_lint_identity){
+                .queue = is_key ? logical->entry->name : "",
+                .cause = text_of(lq_key_of(field), logical->entry)};
             lq_lint_found(run, LQ_LINT_NAME_AS_WRITTEN, logical, field, "%s",
                           text);
-            run->literal = NULL;
         }
     }
 }

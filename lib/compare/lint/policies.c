@@ -60,7 +60,11 @@ static void report_effect(struct lq_lint_run *run, const struct effect *effect)
         effect->others > 0
             ? lq_format(arena, " and %zu more of the entry", effect->others)
             : "";
+    const struct lq_live_argument *const value =
+        lq_live_argument(&finding->policy->definition, finding->field);
 
+    run->identity = (struct lq_lint_identity){
+        .cause = finding->field, .limit = value ? value->number : 0};
     if (lq_str_equal(finding->field, "overflow")) {
         lq_lint_found(
             run, LQ_LINT_OVERFLOW_POLICY, finding->logical, LQ_FIELD_COUNT,

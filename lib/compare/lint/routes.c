@@ -1,4 +1,5 @@
 #include "compare/findings/neighbours.h"
+#include "compare/lint/identity.h"
 #include "compare/lint/literal.h"
 #include "compare/lint/run.h"
 #include "core/base/map.h"
@@ -37,6 +38,10 @@ static void report_pair(struct lq_lint_run *run,
     const bool is_main = binding->role == LQ_ROLE_MAIN;
     const size_t first = run->findings.count;
 
+    run->identity = (struct lq_lint_identity){
+        .queue = binding->destination,
+        .other = other->destination,
+        .cause = lq_route_cause(source, key, run->arena)};
     if (other->role == LQ_ROLE_RETRY) {
         lq_lint_found(
             run, LQ_LINT_RETRY_EXCHANGE_LOOP, logical,
@@ -123,7 +128,7 @@ void lq_lint_routes(struct lq_lint_run *run)
                 at->role == LQ_ROLE_MAIN && at->logical->bucket_count > 0;
         }
     }
-    for (size_t i = 0; i < count && !run->arena->failed; ++i) {
+    for (size_t i = 0; i < count && !run->arena->failed && found[i]; ++i) {
         const struct lq_binding *const at = &bindings[i];
         const struct lq_binding *const *const first = found[i]->first;
         const bool is_dlq = at->role == LQ_ROLE_DEAD_LETTER;
@@ -145,7 +150,15 @@ void lq_lint_routes(struct lq_lint_run *run)
 
 /* Bindings on the broker that take messages where they do not belong. */
 
-/* Reports a key that another team's entry has too, as if one file had both. */
+static bool retries_through(const struct lq_logical *logical,
+                            const struct lq_shared_key *route)
+{
+    return logical->bucket_count > 0 &&
+           lq_str_equal(route->exchange, logical->entry->exchange_name) &&
+           lq_str_equal(route->key, logical->entry->routing_key);
+}
+
+/* Reports a key that another team's queue has too, as if one file had both. */
 static void report_shared_keys(struct lq_lint_run *run)
 {
     const struct lq_lint_settings *const settings = run->settings;
@@ -160,10 +173,13 @@ static void report_shared_keys(struct lq_lint_run *run)
             lq_array_at(&settings->shared_keys, i);
         const struct lq_logical *const logical = at->queue->logical;
 
-        if (!logical || lq_is_plain_subscriber(at)) {
+        if (!logical) {
             continue;
         }
         run->member = at->queue->name;
+        run->identity.cause = lq_route_cause(at->exchange, at->key, run->arena);
+        /* to get the other team's retries does not excuse sending it ours */
+        run->identity.limit = retries_through(logical, at) ? 0 : 1;
         /* one comment accepts others' bindings for every command */
         if (lq_ignores_reason(ignores, logical->entry, LQ_FIELD_COUNT,
                               LQ_LINT_FOREIGN_BINDING)) {
@@ -239,6 +255,7 @@ static void check_name(struct lq_lint_run *run,
                        const char *name)
 {
     if (lq_name_is_reserved(name)) {
+        run->identity = (struct lq_lint_identity){.queue = "", .cause = name};
         lq_lint_found(run, LQ_LINT_RESERVED_NAME, logical, field,
                       "%s '%s' cannot be declared: names that begin with "
                       "'amq.' are reserved for the broker",

@@ -42,7 +42,7 @@
 static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
     /* What happens to messages. */
     [LQ_LINT_LOSS_FULL_MAIN] =
-        ROW("LQ001", "loss-full-main", WARNING, ALWAYS,
+        ROW("LQ001", "loss-full-main", ERROR, ALWAYS,
             "a message whose delay ends while the classic main queue is full "
             "is lost: the broker dead-letters it at most once, and the queue "
             "refuses it",
@@ -55,7 +55,7 @@ static const struct lq_lint_rule rules[LQ_LINT_CODE_COUNT] = {
             "without at-least-once dead-lettering, a quorum bucket loses "
             "retries that fall due during a restart of the broker, and fills "
             "the main queue beyond its bounds",
-            ALLOW_POLICIES, ONLY_ENTRIES(WHY_USUAL)),
+            ALLOW_POLICIES),
     [LQ_LINT_SHARED_ROUTING_KEY] = ROW(
         "LQ003", "shared-routing-key", ERROR, ALWAYS,
         "two main queues share an exchange and a routing key: what one of them "

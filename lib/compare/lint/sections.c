@@ -1,6 +1,7 @@
 #include "compare/lint/sections.h"
 
 #include "compare/lint/binding_keys.h"
+#include "compare/lint/identity.h"
 #include "core/base/text.h"
 #include "core/routing/graph.h"
 #include "core/state/planned.h"
@@ -43,7 +44,10 @@ static struct lq_lint_finding literal_of(const struct section_lint *lint,
         .place = {.file = section->place.file, .line = line},
         .text = lq_format(lint->arena, "%s '%s'%s", subject,
                           lq_shown(lint->arena, name), why),
-        .literal = name,
+        .identity = {.queue = line == section->lines[LQ_ROUTE_KEY_routing_keys]
+                                  ? section->name
+                                  : "",
+                     .cause = name},
         .advice = "write the name or key as the broker is to get it"};
 }
 
@@ -73,14 +77,12 @@ static void check_keys(struct section_lint *lint,
 
         add_literal(lint, section, line, subject, key, notation);
         if (misfit && !notation) {
-            const struct lq_binding binding = {.source = section->exchange_name,
-                                               .destination = section->name,
-                                               .routing_key = key};
             struct lq_lint_finding finding =
                 literal_of(lint, section, line, subject, key,
                            lq_format(arena, ": %s", misfit));
 
-            finding.binding = lq_clone(arena, &binding, sizeof(binding));
+            finding.identity.cause =
+                lq_route_cause(section->exchange_name, key, arena);
             finding.advice = LQ_MISFIT_ADVICE;
             add(lint, section, finding);
         }

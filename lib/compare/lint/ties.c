@@ -188,10 +188,11 @@ struct merged_finding {
 static struct merged_finding *merged_of(struct lq_map *all,
                                         const struct lq_lint_finding *finding)
 {
+    const char *const cause = finding->identity.cause;
     /* the text on a queue may name a policy, whichever is in force */
     const char *const key =
         finding->queue
-            ? finding->queue
+            ? lq_joined(all->arena, cause ? cause : "", "\n", finding->queue)
             : lq_format(all->arena, "%s\n%s",
                         finding->group ? finding->group : "", finding->text);
     struct merged_finding *first = lq_map_get(all, key);

@@ -1,7 +1,9 @@
 #include "compare/lint/vhost.h"
 
 #include "compare/findings/neighbours.h"
+#include "compare/lint/identity.h"
 #include "core/base/text.h"
+#include "core/model/remark.h"
 
 #include <string.h>
 
@@ -12,6 +14,9 @@ static const char *const advice[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_LOSS_FULL_MAIN] =
         ("make the waiting queue a quorum queue with at-least-once "
          "dead-lettering, or keep the other queue far below its length limit"),
+    [LQ_LINT_QUORUM_OVERSHOOT] =
+        ("set dead-letter-strategy to at-least-once and overflow to "
+         "reject-publish, with a policy or as arguments"),
     [LQ_LINT_SHARED_ROUTING_KEY] =
         ("give each queue a waiting queue that gets only its messages, and "
          "that "
@@ -26,6 +31,9 @@ static const char *const advice[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_AUTO_DELETE_MAIN] = "turn off auto_delete",
     [LQ_LINT_BYTES_BELOW_MESSAGE] =
         "raise the limit, which is a number of bytes",
+    [LQ_LINT_OVERFLOW_POLICY] =
+        ("set overflow to reject-publish, in the queue and in its policy; if "
+         "dropping is meant, use drop-head in both"),
     [LQ_LINT_POLICY_IN_FORCE] =
         "correct the policy, or change the argument to match",
     [LQ_LINT_LOSS_FULL_DLQ] =
@@ -35,15 +43,16 @@ static const char *const advice[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_DELIVERY_LIMIT_DLQ] =
         ("set delivery-limit to -1 (65535 before RabbitMQ 4.1.4) for the "
          "dead-letter queue with a policy"),
-    [LQ_LINT_IGNORE_UNUSED] = "remove the option, or correct the queue name",
+    [LQ_LINT_IGNORE_UNUSED] = "remove it, or correct the queue name",
     [LQ_LINT_POLICY_DELETES] =
         ("remove the key from the policy, or give this queue a copy of the "
          "policy without that key and with a higher priority"),
 };
 
-static void parse_line(const char *line, struct lq_diags *diags,
-                       struct lq_array *out)
+static void parse_line(const struct lq_json_ignore *ignore,
+                       struct lq_diags *diags, struct lq_array *out)
 {
+    const char *const line = ignore->findings;
     struct lq_arena *const arena = diags->arena;
     const char *const end = line + strcspn(line, ":");
 
@@ -53,21 +62,25 @@ static void parse_line(const char *line, struct lq_diags *diags,
             lq_lint_code_of(lq_strndup(arena, start, strcspn(start, ",:")));
 
         if (code == LQ_LINT_CODE_COUNT || (*end && !end[1])) {
-            lq_error(diags, NULL,
+            lq_error(diags, ignore->reason ? &ignore->place : NULL,
                      "cannot ignore '%s': expected a code of "
                      "lilyq-lint(7), as in 'LQ049' or 'LQ049:QUEUE'",
                      line);
             return;
         }
-        lq_array_add(out,
-                     &(struct lq_accepted){code, *end ? end + 1 : "*",
-                                           lq_shown(arena, line), false},
-                     arena);
+        lq_array_add(
+            out,
+            &(struct lq_accepted){
+                code, *end ? end + 1 : "*", lq_shown(arena, line), false,
+                ignore->reason ? lq_shown(arena, ignore->reason) : NULL,
+                ignore->place},
+            arena);
     }
 }
 
-enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
-                                 struct lq_array *out)
+enum lq_status lq_accepted_parse(const char *lines,
+                                 const struct lq_array *of_files,
+                                 struct lq_diags *diags, struct lq_array *out)
 {
     const size_t errors = diags->error_count;
 
@@ -76,8 +89,11 @@ enum lq_status lq_accepted_parse(const char *lines, struct lq_diags *diags,
         const char *const line = lq_next_part(&lines, "\r\n", diags->arena);
 
         if (*line) {
-            parse_line(line, diags, out);
+            parse_line(&(struct lq_json_ignore){.findings = line}, diags, out);
         }
+    }
+    for (size_t i = 0; i < of_files->count; ++i) {
+        parse_line(lq_array_at(of_files, i), diags, out);
     }
     return lq_diags_status(diags, errors);
 }
@@ -91,10 +107,34 @@ const char *lq_accepted_find(const struct lq_array *accepted,
     for (size_t i = accepted->count; i-- > 0;) {
         if (rules[i].code == code && lq_name_is_like(queue, rules[i].queues)) {
             rules[i].used = true;
-            text = rules[i].text;
+            text = rules[i].reason ? rules[i].reason : rules[i].text;
         }
     }
     return text;
+}
+
+/*
+ * Whether a file accepts a finding that only a deployment may show, such as one
+ * about another team's queue, or about a policy of the broker.
+ */
+static bool needs_broker(const struct lq_accepted *rule,
+                         const struct lq_lint_report *report)
+{
+    const struct lq_queue_graph *const graph = report->graph;
+
+    if (!rule->reason) {
+        return false;
+    }
+    if (rule->code == LQ_LINT_POLICY_DELETES) {
+        return true;
+    }
+    /* a queue of the files is not misspelt */
+    for (size_t i = 0; graph && i < graph->count; ++i) {
+        if (lq_name_is_like(graph->nodes[i].queue->name, rule->queues)) {
+            return true;
+        }
+    }
+    return !graph;
 }
 
 void lq_lint_add_unused(const struct lq_array *accepted, const char *file,
@@ -106,11 +146,13 @@ void lq_lint_add_unused(const struct lq_array *accepted, const char *file,
         const struct lq_accepted *const rule = lq_array_at(accepted, i);
 
         /* A code that is accepted for all queues need not occur. */
-        if (!rule->used && !lq_str_equal(rule->queues, "*")) {
+        if (!rule->used && !lq_str_equal(rule->queues, "*") &&
+            !needs_broker(rule, report)) {
             const struct lq_lint_finding finding = {
                 .code = code,
                 .severity = lq_lint_rule(code)->severity,
-                .place.file = file,
+                .place = rule->reason ? rule->place
+                                      : (struct lq_place){.file = file},
                 .field = LQ_FIELD_COUNT,
                 .text = lq_format(arena,
                                   "'%s' is ignored, but no such queue has %s",
@@ -166,21 +208,21 @@ const struct lq_logical *lq_vhost_entry(const struct lq_vhost_lint *lint,
 /* A finding about an entry's queue becomes the entry's, for its comments. */
 static void add_finding(struct lq_vhost_lint *lint,
                         const struct lq_queue_node *node,
-                        enum lq_lint_code code, enum lilyq_severity severity,
-                        const char *text)
+                        struct lq_lint_finding finding)
 {
     const struct lq_queue *const queue = planned_of(lint, node);
-    struct lq_lint_finding finding = {.code = code,
-                                      .severity = severity,
-                                      .place.file = lint->file,
-                                      .logical = lq_vhost_entry(lint, node),
-                                      .text = text};
+    const enum lq_lint_code code = finding.code;
 
+    finding.place.file = lint->file;
+    finding.logical = lq_vhost_entry(lint, node);
     /* nothing can be bound to the default exchange */
     if (code == LQ_LINT_UNROUTABLE &&
         lq_str_equal_or_null(node->exchange, "")) {
         finding.advice = "set dead-letter-routing-key to the name of a queue, "
                          "and declare that queue";
+    }
+    if (code == LQ_LINT_DELIVERY_LIMIT_DROPS && finding.identity.cause) {
+        finding.advice = "use 65535, or leave the limit out until the upgrade";
     }
     if (finding.logical && !lq_lint_rule(code)->not_in_entries) {
         finding.member = node->queue->name;
@@ -198,19 +240,21 @@ bool lq_vhost_reported(const struct lq_vhost_lint *lint,
     return lint->reported[node - lint->graph->nodes][code];
 }
 
-__attribute__((format(printf, 5, 0))) static void
+/* `finding` has its `code`, `severity` and `identity`. */
+__attribute__((format(printf, 4, 0))) static void
 report(struct lq_vhost_lint *lint, const struct lq_queue_node *node,
-       enum lq_lint_code code, enum lilyq_severity severity, const char *format,
-       va_list args)
+       struct lq_lint_finding finding, const char *format, va_list args)
 {
     struct lq_arena *const arena = lint->graph->arena;
     unsigned char *const reported =
-        &lint->reported[node - lint->graph->nodes][code];
+        &lint->reported[node - lint->graph->nodes][finding.code];
+    const bool may_repeat = lint->is_for_run && finding.identity.cause;
 
-    if (is_wanted(lint, severity) && *reported <= severity) {
-        *reported = (unsigned char)(severity + 1);
-        add_finding(lint, node, code, severity,
-                    lq_shown(arena, lq_vformat(arena, format, args)));
+    if (is_wanted(lint, finding.severity) &&
+        (*reported <= finding.severity || may_repeat)) {
+        *reported = (unsigned char)(finding.severity + 1);
+        finding.text = lq_shown(arena, lq_vformat(arena, format, args));
+        add_finding(lint, node, finding);
     }
 }
 
@@ -221,7 +265,10 @@ void lq_vhost_report(struct lq_vhost_lint *lint,
     va_list args;
 
     va_start(args, format);
-    report(lint, node, code, lq_lint_rule(code)->severity, format, args);
+    report(lint, node,
+           (struct lq_lint_finding){.code = code,
+                                    .severity = lq_lint_rule(code)->severity},
+           format, args);
     va_end(args);
 }
 
@@ -233,7 +280,26 @@ void lq_vhost_report_as(struct lq_vhost_lint *lint,
     va_list args;
 
     va_start(args, format);
-    report(lint, node, code, severity, format, args);
+    report(lint, node,
+           (struct lq_lint_finding){.code = code, .severity = severity}, format,
+           args);
+    va_end(args);
+}
+
+void lq_vhost_report_cause(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node,
+                           enum lq_lint_code code,
+                           struct lq_lint_identity identity, const char *format,
+                           ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    report(lint, node,
+           (struct lq_lint_finding){.code = code,
+                                    .severity = LILYQ_SEVERITY_ERROR,
+                                    .identity = identity},
+           format, args);
     va_end(args);
 }
 
@@ -273,6 +339,7 @@ static void check_queue(struct lq_vhost_lint *lint,
         lq_vhost_check_stream(lint, node);
         return;
     }
+    lq_vhost_check_other_owner(lint, node);
     lq_vhost_check_settings(lint, node);
     lq_vhost_check_neighbours(lint, node);
     if (node->exchange && lq_vhost_is_known(node)) {
@@ -298,10 +365,13 @@ static void check_shared_keys(struct lq_vhost_lint *lint)
             lq_array_at(&lint->shared_keys, i);
 
         if (!at->queue->logical && at->is_foreign) {
-            lq_vhost_report(lint, lq_graph_node(lint->graph, at->queue->name),
-                            LQ_LINT_SHARED_ROUTING_KEY,
-                            "%s; the waiting queue is the other team's",
-                            at->text);
+            lq_vhost_report_cause(
+                lint, lq_graph_node(lint->graph, at->queue->name),
+                LQ_LINT_SHARED_ROUTING_KEY,
+                (struct lq_lint_identity){
+                    .cause = lq_route_cause(at->exchange, at->key,
+                                            lint->graph->arena)},
+                "%s; the waiting queue is the other team's", at->text);
         }
     }
 }

@@ -29,6 +29,9 @@ struct lq_vhost_lint {
     struct lq_array warnings; /* struct lq_diag, about lines of those files */
     bool is_part; /* of several: a later lint has what is about no vhost */
     bool only_errors;
+    /* A guard asks, and gets each cause of a code, and not only the first. */
+    bool is_for_run;
+    bool is_before_run; /* the graph is the state before that guard's run */
     /* The graph is of a broker that a run deploys to. With or without `input`,
        its queues are judged as those of files. */
     bool is_deployed;
@@ -96,6 +99,13 @@ void lq_vhost_report_as(struct lq_vhost_lint *lint,
                         enum lq_lint_code code, enum lilyq_severity severity,
                         const char *format, ...)
     __attribute__((format(printf, 5, 6)));
+
+/* The same for an error with several possible causes or parties. */
+void lq_vhost_report_cause(struct lq_vhost_lint *lint,
+                           const struct lq_queue_node *node,
+                           enum lq_lint_code code,
+                           struct lq_lint_identity identity, const char *format,
+                           ...) __attribute__((format(printf, 5, 6)));
 
 /* Adds a finding about no queue. `place` may be NULL. Escapes the text. */
 void lq_vhost_report_at(struct lq_vhost_lint *lint,
@@ -170,6 +180,8 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node);
 void lq_vhost_check_neighbours(struct lq_vhost_lint *lint,
                                const struct lq_queue_node *node);
+void lq_vhost_check_other_owner(struct lq_vhost_lint *lint,
+                                const struct lq_queue_node *node);
 void lq_vhost_check_stream(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node);
 void lq_vhost_check_lily_edges(struct lq_vhost_lint *lint,

@@ -57,6 +57,7 @@ static void report(const struct object_lint *check,
                          : (struct lq_place){.file = check->lint->file},
             .queue = node ? node->queue->name : NULL,
             .text = lq_shown(check->arena, text),
+            .identity.cause = text,
             .advice = subject->advice});
 }
 
@@ -292,10 +293,10 @@ static void check_input(struct object_lint *check,
     }
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const queue = &plan->queues[i];
-        const char *const type = lq_queue_type_name(queue);
 
         if (!queue->logical) {
-            check_queue(check, queue, type ? type : plan->default_queue_type);
+            check_queue(check, queue,
+                        lq_queue_type_under(queue, plan->default_queue_type));
         }
     }
     if (check->only_spelling) {

@@ -6,6 +6,7 @@
 #include "compare/lint/vhost.h"
 
 #include "compare/lint/binding_keys.h"
+#include "compare/lint/identity.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/state/planned.h"
@@ -96,7 +97,9 @@ static void report_misfit(struct lq_vhost_lint *lint,
                                     : (struct lq_place){.file = lint->file},
             .queue = has_node ? binding->destination : NULL,
             .external = has_node ? NULL : binding->destination,
-            .binding = binding,
+            .identity = {.queue = binding->destination,
+                         .cause = lq_route_cause(binding->source,
+                                                 binding->routing_key, arena)},
             .text = lq_format(arena, "%s: %s",
                               lq_binding_subject(binding, arena), why),
             .advice = LQ_MISFIT_ADVICE});

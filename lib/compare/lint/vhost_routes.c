@@ -1,6 +1,7 @@
 /* Checks where the dead letters of each queue of a virtual host go. */
 #include "compare/lint/vhost.h"
 
+#include "compare/lint/identity.h"
 #include "core/base/text.h"
 #include "core/routing/follow.h"
 #include "core/routing/keys.h"
@@ -68,7 +69,8 @@ static const char *why_unroutable(struct lq_vhost_lint *lint,
         lq_router_literal_wildcard(graph->router, node->exchange, lost);
     if (wildcard) {
         /* an error at another team's queue does not stop the files' binding */
-        if (!lint->planned || lint->planned[node - graph->nodes]) {
+        if (!lint->is_before_run &&
+            (!lint->planned || lint->planned[node - graph->nodes])) {
             lq_map_keep(&lint->named_keys,
                         lq_joined(graph->arena, node->exchange, "\n", wildcard),
                         node);
@@ -210,6 +212,40 @@ static bool find_unroutable(struct lq_vhost_lint *lint,
     return is_found;
 }
 
+static void report_unroutable(struct lq_vhost_lint *lint,
+                              const struct lq_queue_node *node,
+                              struct lq_routing_key key)
+{
+    const struct lq_lint_identity identity = {
+        .cause = lq_route_cause(node->exchange, key.text, lint->graph->arena)};
+
+    lq_vhost_report_cause(
+        lint, node, LQ_LINT_UNROUTABLE, identity, "%s %s: %s",
+        node->purpose == LQ_PURPOSE_WAITING ? "delayed messages"
+                                            : "dead letters",
+        lq_vhost_at_least_once(node) ? "cannot leave the queue" : "are lost",
+        why_unroutable(lint, node, key));
+}
+
+/* For a guard, each key without a route is an error of its own. */
+static void report_further_keys(struct lq_vhost_lint *lint,
+                                const struct lq_queue_node *node)
+{
+    if (!lint->is_for_run || node->key) {
+        return;
+    }
+    const struct lq_array keys = lq_queue_keys(lint->graph, node);
+
+    for (size_t i = 0; i < keys.count; ++i) {
+        const struct lq_routing_key *const key = lq_array_at(&keys, i);
+
+        if (lq_router_route(lint->graph->router, node->exchange, *key).routed ==
+            LQ_MATCH_NO) {
+            report_unroutable(lint, node, *key);
+        }
+    }
+}
+
 static void check_routed(struct lq_vhost_lint *lint,
                          const struct lq_queue_node *node)
 {
@@ -227,12 +263,8 @@ static void check_routed(struct lq_vhost_lint *lint,
     if (!is_open && find_unroutable(lint, node, &key) &&
         !may_return_by_cc(graph, node)) {
         lq_map_keep(&lint->faulty_exchanges, node->exchange, node);
-        lq_vhost_report(lint, node, LQ_LINT_UNROUTABLE, "%s %s: %s",
-                        node->purpose == LQ_PURPOSE_WAITING ? "delayed messages"
-                                                            : "dead letters",
-                        lq_vhost_at_least_once(node) ? "cannot leave the queue"
-                                                     : "are lost",
-                        why_unroutable(lint, node, key));
+        report_unroutable(lint, node, key);
+        report_further_keys(lint, node);
     } else {
         lq_vhost_report(lint, node, LQ_LINT_UNKNOWN,
                         "it is unknown whether %s routes all dead letters: %s",
@@ -289,14 +321,26 @@ static bool check_retry(struct lq_vhost_lint *lint,
     if (!owner || !other) {
         return false;
     }
-    const struct lq_queue_node *const waiting = other->previous->node;
-    if (!lq_vhost_reported(lint, waiting, LQ_LINT_SHARED_ROUTING_KEY)) {
-        lq_vhost_report(lint, waiting, LQ_LINT_SHARED_ROUTING_KEY,
-                        "one retry is delivered to both '%s' and '%s', through "
-                        "%s with %s",
-                        name_of(owner), name_of(other->node),
-                        exchange_text(arena, waiting),
-                        key_text(arena, other->key));
+    for (; other; other = next_subscriber(&trace, other + 1)) {
+        const struct lq_queue_node *const waiting = other->previous->node;
+
+        if (lq_vhost_reported(lint, waiting, LQ_LINT_SHARED_ROUTING_KEY) &&
+            !lint->is_for_run) {
+            break;
+        }
+        lq_vhost_report_cause(
+            lint, waiting, LQ_LINT_SHARED_ROUTING_KEY,
+            (struct lq_lint_identity){
+                .queue = name_of(owner),
+                .other = name_of(other->node),
+                .cause =
+                    lq_route_cause(waiting->exchange, other->key.text, arena)},
+            "one retry is delivered to both '%s' and '%s', through %s with %s",
+            name_of(owner), name_of(other->node), exchange_text(arena, waiting),
+            key_text(arena, other->key));
+        if (!lint->is_for_run) {
+            break;
+        }
     }
     return true;
 }
@@ -323,7 +367,7 @@ static void check_narrower(struct lq_vhost_lint *lint,
         }
     }
     for (size_t i = 0; i < count; ++i) {
-        if (check_retry(lint, node, keys[i])) {
+        if (check_retry(lint, node, keys[i]) && !lint->is_for_run) {
             return;
         }
     }
@@ -503,9 +547,14 @@ static void report_neighbour(struct lq_vhost_lint *lint,
         code = LQ_LINT_SHARED_DEAD_LETTER_KEY;
         effect = "each gets the other's dead letters";
     }
-    lq_vhost_report(
-        lint, node, code, "'%s' is also bound to '%s' with key '%s': %s",
-        name_of(other), binding->source, binding->routing_key, effect);
+    lq_vhost_report_cause(
+        lint, node, code,
+        (struct lq_lint_identity){.other = name_of(other),
+                                  .cause = lq_route_cause(binding->source,
+                                                          binding->routing_key,
+                                                          lint->graph->arena)},
+        "'%s' is also bound to '%s' with key '%s': %s", name_of(other),
+        binding->source, binding->routing_key, effect);
 }
 
 /* Whether a queue is a work queue with a route. */

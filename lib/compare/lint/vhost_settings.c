@@ -181,6 +181,52 @@ static void check_delivery_limit(struct lq_vhost_lint *lint,
     }
 }
 
+/* Whether the files accept the broker's policy that gives a setting. */
+static bool is_forgotten(const struct lq_vhost_lint *lint,
+                         const struct lq_queue_node *node, const char *argument)
+{
+    const struct lq_live_policy *const policy =
+        lq_setting_of(&node->facts, argument).policy;
+
+    return policy && lint->input &&
+           lq_removal_of(lint->input, LQ_FORGET, lint->graph->live->vhost,
+                         policy->name);
+}
+
+/*
+ * Finds the values that a quorum queue takes for others, and then drops
+ * messages. The version that has exported a file may not be the one that gets
+ * it.
+ */
+static void check_misread_values(struct lq_vhost_lint *lint,
+                                 const struct lq_queue_node *node)
+{
+    if (!lq_queue_is(node, "quorum")) {
+        return;
+    }
+    const struct lq_setting limit =
+        lq_setting_of(&node->facts, "x-delivery-limit");
+    const bool knows_broker =
+        lint->asked.known || lint->is_deployed || !lint->file;
+
+    if (knows_broker && limit.value && limit.value->number < 0 &&
+        limit.number == 0 && (!node->exchange || is_last_stop(node))) {
+        lq_vhost_report_cause(
+            lint, node, LQ_LINT_DELIVERY_LIMIT_DROPS,
+            (struct lq_lint_identity){.cause = "delivery-limit"},
+            "RabbitMQ before 4.0 takes %s for 0, and deletes a message at its "
+            "first requeue",
+            lq_vhost_setting(lint, node, "x-delivery-limit"));
+    }
+    if (is_set_to(node, "x-overflow", "reject-publish-dlx") &&
+        length_limit(node) && !is_forgotten(lint, node, "x-overflow")) {
+        lq_vhost_report(lint, node, LQ_LINT_OVERFLOW_POLICY,
+                        "a quorum queue takes %s for drop-head, and drops its "
+                        "oldest messages when it is full",
+                        lq_vhost_setting(lint, node, "x-overflow"));
+    }
+}
+
 /* Only a limit that somebody has set shows that consumers rely on it. */
 static void check_nack(struct lq_vhost_lint *lint,
                        const struct lq_queue_node *node)
@@ -222,18 +268,6 @@ static bool delays_for_lasting(const struct lq_queue_node *node)
            lq_queue_number(served, "x-expires") < 0;
 }
 
-/* Whether the files accept the broker's policy that gives a setting. */
-static bool is_forgotten(const struct lq_vhost_lint *lint,
-                         const struct lq_queue_node *node, const char *argument)
-{
-    const struct lq_live_policy *const policy =
-        lq_setting_of(&node->facts, argument).policy;
-
-    return policy && lint->input &&
-           lq_removal_of(lint->input, LQ_FORGET, lint->graph->live->vhost,
-                         policy->name);
-}
-
 /*
  * The next three checks judge `node` by the settings of `under`, which is the
  * node itself or a copy from lq_node_under().
@@ -252,16 +286,26 @@ static void check_expires(struct lq_vhost_lint *lint,
                             node->queue->durable == LQ_LIVE_YES &&
                             lq_live_text(node->queue, "x-dead-letter-exchange");
 
-    if (expires.value && (node->purpose != LQ_PURPOSE_WORK || is_lasting) &&
-        !is_forgotten(lint, under, "x-expires")) {
-        lq_vhost_report_as(
-            lint, node,
-            expires.policy ? LQ_LINT_POLICY_DELETES : LQ_LINT_QUEUE_EXPIRES,
-            expires.policy || delays_for_lasting(node) ? LILYQ_SEVERITY_ERROR
-                                                       : LILYQ_SEVERITY_WARNING,
-            "the broker deletes this %s queue with its messages when it is "
-            "unused (%s); arriving messages do not count as use",
-            kinds[node->purpose], lq_vhost_setting(lint, under, "x-expires"));
+    if (!expires.value || (node->purpose == LQ_PURPOSE_WORK && !is_lasting) ||
+        is_forgotten(lint, under, "x-expires")) {
+        return;
+    }
+    const char *const text = lq_format(
+        lint->graph->arena,
+        "the broker deletes this %s queue with its messages when it is "
+        "unused (%s); arriving messages do not count as use",
+        kinds[node->purpose], lq_vhost_setting(lint, under, "x-expires"));
+
+    if (expires.policy) {
+        lq_vhost_report_cause(lint, node, LQ_LINT_POLICY_DELETES,
+                              (struct lq_lint_identity){
+                                  .cause = "expires", .limit = expires.number},
+                              "%s", text);
+    } else {
+        lq_vhost_report_as(lint, node, LQ_LINT_QUEUE_EXPIRES,
+                           delays_for_lasting(node) ? LILYQ_SEVERITY_ERROR
+                                                    : LILYQ_SEVERITY_WARNING,
+                           "%s", text);
     }
 }
 
@@ -282,26 +326,22 @@ static void check_overflow(struct lq_vhost_lint *lint,
     }
 }
 
-static void check_lowered(struct lq_vhost_lint *lint,
-                          const struct lq_queue_node *node,
-                          const struct lq_queue_node *under,
-                          const char *argument, enum lq_lint_code code)
+/* Whether a policy that the files do not accept overrides a queue's argument.
+ */
+static bool is_lowered(const struct lq_vhost_lint *lint,
+                       const struct lq_queue_node *under, const char *argument)
 {
-    if (lq_live_argument(&node->queue->arguments, argument) &&
-        lq_setting_of(&under->facts, argument).policy &&
-        !is_forgotten(lint, under, argument)) {
-        lq_vhost_report(
-            lint, node, code, "%s is in force, and below the queue's own %s%s",
-            lq_vhost_setting(lint, under, argument), argument,
-            code == LQ_LINT_POLICY_DELETES ? ": the delay ends early" : "");
-    }
+    return lq_live_argument(&under->queue->arguments, argument) &&
+           lq_setting_of(&under->facts, argument).policy &&
+           !is_forgotten(lint, under, argument);
 }
 
 static void check_under(struct lq_vhost_lint *lint,
                         const struct lq_queue_node *node,
                         const struct lq_queue_node *under)
 {
-    static const char *const limits[] = {"x-max-length", "x-max-length-bytes",
+    static const char *const limits[] = {"x-message-ttl", "x-max-length",
+                                         "x-max-length-bytes",
                                          "x-delivery-limit", "x-expires"};
     const struct lq_in_force *const in_force = &under->facts.in_force;
     const bool has_policy =
@@ -314,12 +354,24 @@ static void check_under(struct lq_vhost_lint *lint,
         return;
     }
     check_overflow(lint, node, under);
-    check_lowered(lint, node, under, "x-message-ttl",
-                  node->purpose == LQ_PURPOSE_WAITING
-                      ? LQ_LINT_POLICY_DELETES
-                      : LQ_LINT_POLICY_IN_FORCE);
-    for (size_t i = 0; i < LQ_COUNT_OF(limits) && !lint->only_errors; ++i) {
-        check_lowered(lint, node, under, limits[i], LQ_LINT_POLICY_IN_FORCE);
+    for (size_t i = 0; i < LQ_COUNT_OF(limits); ++i) {
+        if (!is_lowered(lint, under, limits[i])) {
+            continue;
+        }
+        const char *const text = lq_format(
+            lint->graph->arena, "%s is in force, and below the queue's own %s",
+            lq_vhost_setting(lint, under, limits[i]), limits[i]);
+
+        if (i == 0 && node->purpose == LQ_PURPOSE_WAITING) {
+            lq_vhost_report_cause(
+                lint, node, LQ_LINT_POLICY_DELETES,
+                (struct lq_lint_identity){
+                    .cause = "message-ttl",
+                    .limit = lq_queue_number(under, limits[i])},
+                "%s: the delay ends early", text);
+        } else {
+            lq_vhost_report(lint, node, LQ_LINT_POLICY_IN_FORCE, "%s", text);
+        }
     }
 }
 
@@ -441,6 +493,28 @@ static void check_dlq(struct lq_vhost_lint *lint,
               : "");
 }
 
+/* `limit` is the argument at which `target` refuses the dead letters. */
+static void report_full_target(struct lq_vhost_lint *lint,
+                               const struct lq_queue_node *node,
+                               const struct lq_queue_node *target,
+                               const char *limit)
+{
+    const char *const name = target->queue->name;
+    const char *const loss = lq_format(
+        lint->graph->arena, "while '%s' is full (%s, reject-publish) is lost",
+        name, lq_vhost_setting(lint, target, limit));
+
+    if (node->purpose == LQ_PURPOSE_WAITING) {
+        lq_vhost_report_cause(
+            lint, node, LQ_LINT_LOSS_FULL_MAIN,
+            (struct lq_lint_identity){.queue = name, .cause = ""},
+            "a message whose delay ends %s", loss);
+    } else {
+        lq_vhost_report(lint, node, LQ_LINT_LOSS_FULL_DLQ,
+                        "a message that expires %s", loss);
+    }
+}
+
 static void check_full_target(struct lq_vhost_lint *lint,
                               const struct lq_queue_node *node)
 {
@@ -455,13 +529,7 @@ static void check_full_target(struct lq_vhost_lint *lint,
 
         if (edge->certain && limit && lq_queue_is(edge->to, "classic") &&
             is_set_to(edge->to, "x-overflow", "reject-publish")) {
-            lq_vhost_report(
-                lint, node,
-                waits ? LQ_LINT_LOSS_FULL_MAIN : LQ_LINT_LOSS_FULL_DLQ,
-                "a message %s while '%s' is full (%s, reject-publish) is lost",
-                waits ? "whose delay ends" : "that expires",
-                edge->to->queue->name, lq_vhost_setting(lint, edge->to, limit));
-            return;
+            report_full_target(lint, node, edge->to, limit);
         }
     }
 }
@@ -476,6 +544,12 @@ static void check_waiting(struct lq_vhost_lint *lint,
                         "when this waiting queue is full (%s), its oldest "
                         "messages leave before their delay ends",
                         lq_vhost_setting(lint, node, limit));
+    }
+    if (lq_queue_is(node, "quorum") && !wants_at_least_once(node)) {
+        lq_vhost_report(lint, node, LQ_LINT_QUORUM_OVERSHOOT,
+                        "retries that fall due during a restart of the broker "
+                        "are lost: this quorum waiting queue dead-letters them "
+                        "at most once");
     }
     if (lq_node_is_consumed(node)) {
         lq_vhost_report(lint, node, LQ_LINT_WAITING_CONSUMED,
@@ -536,13 +610,14 @@ void lq_vhost_check_settings(struct lq_vhost_lint *lint,
     if (node->key && !node->exchange) {
         check_lone_key(lint, node);
     }
+    check_misread_values(lint, node);
+    check_full_target(lint, node);
     if (lint->only_errors) {
         return;
     }
     check_name(lint, node);
     check_delivery_limit(lint, node);
     check_nack(lint, node);
-    check_full_target(lint, node);
     if (node->purpose == LQ_PURPOSE_DLQ) {
         check_dlq(lint, node);
     } else if (node->purpose == LQ_PURPOSE_WAITING) {
@@ -561,6 +636,7 @@ void lq_vhost_check_stream(struct lq_vhost_lint *lint,
     stream.facts.target = LQ_TARGET_STREAM;
     stream.facts.in_force = lq_policies_find(
         &lint->graph->policies, LQ_TARGET_STREAM, node->queue->name);
+    lq_vhost_check_other_owner(lint, &stream);
     const char *const age = lq_vhost_setting(lint, &stream, "x-max-age");
     const int64_t segment =
         lq_queue_number(&stream, "x-stream-max-segment-size-bytes");

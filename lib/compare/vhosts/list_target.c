@@ -5,6 +5,7 @@
 #include "core/model/names.h"
 #include "core/model/removal.h"
 #include "core/policy/options.h"
+#include "core/state/rekeyed.h"
 
 #include <string.h>
 
@@ -234,6 +235,21 @@ static bool guards_later_queue(const struct line_judge *judge, const char *line)
            !lq_line_set_has(&judge->planned, queue);
 }
 
+/* Whether a line that marks an object, and is none itself, stays listed. */
+static bool keeps_mark(const struct line_judge *judge, const char *line)
+{
+    if (lq_has_prefix(line, LQ_LINE_KEY " ")) {
+        return is_waiting_key(judge, line);
+    }
+    if (lq_has_prefix(line, LQ_LINE_RENAMED " ")) {
+        return is_revertible(judge, line);
+    }
+    if (lq_has_prefix(line, LQ_LINE_REPLACED " ")) {
+        return !judge->shows_topology;
+    }
+    return guards_later_queue(judge, line);
+}
+
 /*
  * Adds to `lines` what the run does not require, but the list is to hold. If
  * the vhost `detaches` from a whole file, that file's lines go.
@@ -277,11 +293,7 @@ static void add_remaining(struct lq_list_target *target,
                                line + strlen(LQ_LINE_RETIRED))
                 : line;
 
-        if ((lq_has_prefix(line, LQ_LINE_KEY " ") &&
-             is_waiting_key(&judge, line)) ||
-            (lq_has_prefix(line, LQ_LINE_RENAMED " ") &&
-             is_revertible(&judge, line)) ||
-            guards_later_queue(&judge, line)) {
+        if (keeps_mark(&judge, line)) {
             lq_line_set_add(&target->lines, line);
         } else if (lq_line_is_object(subject) &&
                    stays_listed(&judge, subject) &&
@@ -290,6 +302,12 @@ static void add_remaining(struct lq_list_target *target,
             lq_line_set_add(&target->lines, line);
             has_topology |= !lq_has_prefix(line, LQ_LINE_RECORD " ");
         }
+    }
+    if (target->seen->items.count > 0 || job->creates) {
+        lq_add_replaced_lines(
+            target->vhost->all, live,
+            lq_owner_list_of(live, job->wanted->owner) ? target->seen : NULL,
+            &(struct lq_map){.arena = arena}, &target->lines);
     }
     /* the marks outlast the last object, unless a whole file leaves the vhost
      */

@@ -1,8 +1,18 @@
-/* The comments of the input that accept findings of lint. */
+/* The comments and JSON members of the input that accept findings of lint. */
 #ifndef LQ_MODEL_REMARK_H
 #define LQ_MODEL_REMARK_H
 
 #include "core/model/entry.h"
+
+/* The member of a JSON document that accepts findings. */
+#define LQ_IGNORE_MEMBER "lilyq_ignore"
+
+/* One key of that member. */
+struct lq_json_ignore {
+    const char *findings; /* "CODE[,CODE...][:QUEUE]", as for '--ignore' */
+    const char *reason;
+    struct lq_place place; /* of the member */
+};
 
 /*
  * Splits the text of a comment "lilyq:ignore LQ001,LQ002 reason". Returns the

@@ -100,6 +100,17 @@ const char *lq_queue_type_name(const struct lq_queue *queue)
                             "x-queue-type");
 }
 
+const char *lq_queue_type_under(const struct lq_queue *queue,
+                                const char *fallback)
+{
+    const char *const type = lq_queue_type_name(queue);
+
+    if (type) {
+        return type;
+    }
+    return queue->durable && !queue->auto_delete ? fallback : "classic";
+}
+
 bool lq_queue_is_quorum(const struct lq_queue *queue)
 {
     return lq_str_equal_or_null(lq_queue_type_name(queue), "quorum");

@@ -290,6 +290,13 @@ const char *lq_exchange_type(const struct lq_exchange *exchange);
 /* The x-queue-type of a queue; NULL: the broker's default. */
 const char *lq_queue_type_name(const struct lq_queue *queue);
 
+/*
+ * The type that a queue gets where the default type is `fallback`, which is NULL
+ * if unknown. A transient or auto-delete queue does not take the default.
+ */
+const char *lq_queue_type_under(const struct lq_queue *queue,
+                                const char *fallback);
+
 /* Whether its x-queue-type says so. */
 bool lq_queue_is_quorum(const struct lq_queue *queue);
 

@@ -123,7 +123,7 @@ static enum lq_status planned_in(const struct lq_topology *plan,
         struct lq_live_queue *const then = lq_live_queue(out, queue->name);
 
         if (live->default_queue_type && !lq_queue_type_name(queue)) {
-            then->type = live->default_queue_type;
+            then->type = lq_queue_type_under(queue, live->default_queue_type);
         }
         if (!now && queue->renamed_from) {
             now = lq_live_queue(live, queue->renamed_from);

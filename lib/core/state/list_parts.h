@@ -57,6 +57,9 @@
  *       A former name of a queue. There is a line for each binding that the
  *       queue had under that name, with the binding's digest, or one line with
  *       "none": see state/reverts.h.
+ *   replaced binding SOURCE ...
+ *       This binding has left the files in an edit that gave its destination
+ *       another binding: see state/rekeyed.h.
  *   deleted NAME
  *       The files retire this name, or did so, and its queue is gone.
  *   whole-file

@@ -341,3 +341,18 @@ bool lq_is_same_value(const struct lq_argument *planned,
     }
     return actual->type == LQ_LIVE_BOOL && planned->number == actual->number;
 }
+
+struct lq_map lq_live_new_names(const struct lq_live *live,
+                                struct lq_arena *arena)
+{
+    struct lq_map names = {.arena = arena};
+
+    for (size_t i = 0; i < live->queues.count; ++i) {
+        const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
+
+        if (queue->old_name) {
+            lq_map_keep(&names, queue->old_name, queue->name);
+        }
+    }
+    return names;
+}

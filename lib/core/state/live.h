@@ -95,6 +95,12 @@ static inline const char *lq_present_name(const struct lq_live_queue *queue)
     return queue->old_name ? queue->old_name : queue->name;
 }
 
+struct lq_live;
+
+/* The names of the queues that have an `old_name`, by that former name. */
+struct lq_map lq_live_new_names(const struct lq_live *live,
+                                struct lq_arena *arena);
+
 struct lq_live_binding {
     const char *source;
     const char *destination;

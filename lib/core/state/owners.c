@@ -56,6 +56,7 @@ bool lq_line_is_object(const char *line)
            !lq_has_prefix(line, LQ_LINE_RETIRED " ") &&
            !lq_has_prefix(line, LQ_LINE_DELETED " ") &&
            !lq_has_prefix(line, LQ_LINE_RENAMED " ") &&
+           !lq_has_prefix(line, LQ_LINE_REPLACED " ") &&
            !lq_has_prefix(line, LQ_LINE_KEY " ");
 }
 

@@ -7,6 +7,7 @@
 
 #include "core/base/text.h"
 #include "core/model/names.h"
+#include "core/model/remark.h"
 #include "core/policy/during.h"
 #include "core/state/object.h"
 #include "core/state/planned.h"
@@ -185,6 +186,11 @@ static void check_members(struct file_reader *reader, json_t *value,
             lq_str_equal(key, "renamed_from")) {
             warn(reader, object, key,
                  "'renamed_from' is ignored: only a queue can be renamed");
+        }
+        if (lq_str_equal(key, LQ_IGNORE_MEMBER)) {
+            warn(reader, object, key,
+                 "'" LQ_IGNORE_MEMBER
+                 "' is ignored: it belongs beside 'queues'");
         }
         if (lq_word_index(key, members, LQ_COUNT_OF(members)) <
                 LQ_COUNT_OF(members) ||

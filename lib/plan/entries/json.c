@@ -4,11 +4,13 @@
 #include "core/base/text.h"
 #include "core/json/check.h"
 #include "core/json/scan.h"
+#include "core/model/remark.h"
 #include "core/model/entry.h"
 #include "core/model/owner_name.h"
 #include "core/model/schema.h"
 #include "plan/entries/consumer.h"
 #include "plan/entries/lily_keys.h"
+#include "plan/entries/ignores.h"
 #include "plan/entries/owner.h"
 #include "plan/entries/removals.h"
 #include "plan/entries/value.h"
@@ -432,6 +434,9 @@ static void load_text(struct lq_config *config, const char *file, bool is_toml,
             json_object_get(document, lq_removal_members[LQ_FORGET])) {
             config->removals.item_size = sizeof(struct lq_removal);
             lq_removals_read_json(&source, diags, &config->removals);
+        }
+        if (!is_toml && json_object_get(document, LQ_IGNORE_MEMBER)) {
+            lq_config_read_ignores(config, &source, diags);
         }
         (void)json_object_clear(document); /* frees it before the arena would */
     }

@@ -6,6 +6,8 @@
 #include "core/base/text.h"
 #include "core/json/parse.h"
 #include "core/model/owner_name.h"
+#include "core/model/remark.h"
+#include "plan/entries/ignores.h"
 #include "plan/entries/consumer.h"
 #include "plan/entries/directory.h"
 #include "plan/entries/ini_lines.h"
@@ -249,8 +251,11 @@ enum lq_status lq_load_text(struct lq_config *config,
         if (source.text && strstr(source.text, LQ_OWNER_MEMBER)) {
             lq_config_note_owner(config, &source, diags->arena);
         }
+        if (source.text && strstr(source.text, LQ_IGNORE_MEMBER)) {
+            lq_config_read_ignores(config, &source, diags);
+        }
         lq_config_list_file(config, file, diags->arena);
-        return lq_arena_status(diags->arena, LQ_OK);
+        return lq_diags_status(diags, errors);
     }
     if (decoded.input == LILYQ_INPUT_BROKERS) {
         struct lq_config all;

@@ -26,6 +26,7 @@ struct lq_config {
     struct lq_array unread_entries;
     struct lq_array unread_route_sections;
     struct lq_array remarks;          /* struct lq_remark, likewise */
+    struct lq_array ignores;          /* struct lq_json_ignore, likewise */
     struct lq_array former_dlqs;      /* const char *, from "lilyq:dlq NAME" */
     struct lq_broker_settings broker; /* [broker], then the environments */
     size_t environment_count;

@@ -41,6 +41,16 @@ static inline struct lilyq *plan_orders(void)
     return run;
 }
 
+/* The same for a run that deploys them, which must accept their bounds. */
+static inline struct lilyq *plan_accepted_orders(void)
+{
+    struct lilyq *const run = plan_orders();
+
+    assert_int_equal(lilyq_set_option_text(run, LILYQ_OPTION_LINT_IGNORE, "LQ001"),
+                     LILYQ_OK);
+    return run;
+}
+
 /* Keeps what is written; refuses what would fill it beyond `room`. */
 struct page {
     char text[65536];

@@ -145,7 +145,7 @@ static void judges_what_is_chosen(void **state)
 {
     static const char *const text =
         "[defaults]\n" LIMITS "exchange_name = x\nrouting_key = k\n"
-        "[queue:a]\nretry_attempts = 1\n"
+        "[queue:a] ; lilyq:ignore LQ001 a test\nretry_attempts = 1\n"
         "[queue:b]\n"
         "[queue:c]\nrouting_key = c\n";
     static const struct {

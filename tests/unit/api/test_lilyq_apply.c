@@ -172,7 +172,7 @@ static const struct lilyq_connection anywhere = {.url = "amqp://nowhere"};
 
 static void counts_what_it_created(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -212,7 +212,7 @@ static void refuses_a_plan_that_leaves_definitions_out(void **state)
 
 static void counts_what_was_there(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -229,7 +229,7 @@ static void counts_what_it_declared_without_a_look(void **state)
 {
     static const struct lilyq_apply_options blind = {.mode =
                                                          LILYQ_NO_PREFLIGHT};
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -246,7 +246,7 @@ static void counts_what_it_declared_without_a_look(void **state)
 static void counts_what_a_dry_run_leaves(void **state)
 {
     static const struct lilyq_apply_options dry = {.mode = LILYQ_DRY_RUN};
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -270,7 +270,7 @@ static const struct lilyq_connection managed = {
 
 static void declares_what_the_management_api_does_not_show(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -289,7 +289,7 @@ static void declares_what_the_management_api_does_not_show(void **state)
 static void a_dry_run_with_a_management_api_opens_no_connection(void **state)
 {
     static const struct lilyq_apply_options dry = {.mode = LILYQ_DRY_RUN};
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -307,7 +307,7 @@ static void no_preflight_asks_no_management_api(void **state)
         .url = "amqp://nowhere", .management_url = "http://other@api:1"};
     static const struct lilyq_apply_options blind = {.mode =
                                                          LILYQ_NO_PREFLIGHT};
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -322,7 +322,7 @@ static void no_preflight_asks_no_management_api(void **state)
 
 static void writes_nothing_when_the_management_api_fails(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -341,7 +341,7 @@ static void waits_for_a_management_api_to_come(void **state)
     const struct lilyq_connection patient = {.management_url = "http://api:1",
                                              .wait_millis = 60000,
                                              .timeout_millis = 60000};
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -354,7 +354,7 @@ static void waits_for_a_management_api_to_come(void **state)
 
 static void tells_that_the_broker_is_not_reached_after_the_look(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -374,7 +374,7 @@ static void tells_that_the_broker_is_not_reached_after_the_look(void **state)
 static void rejects_a_wrong_management_url(void **state)
 {
     const struct lilyq_connection wrong = {.management_url = "amqp://h"};
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -387,7 +387,7 @@ static void rejects_a_wrong_management_url(void **state)
 
 static void tells_a_conflict_before_the_first_write(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -413,7 +413,7 @@ static void tells_a_conflict_before_the_first_write(void **state)
 
 static void tells_what_was_done_before_a_refusal(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -455,7 +455,7 @@ static void heeds_the_lock_of_a_replacement(void **state)
         const struct lilyq_connection connection = {
             .url = "amqp://nowhere", .wait_millis = cases[i].wait_millis};
         const struct lilyq_apply_options options = {.mode = cases[i].mode};
-        struct lilyq *const run = plan_orders();
+        struct lilyq *const run = plan_accepted_orders();
         struct lilyq_report report;
 
         (void)reset(state);
@@ -497,7 +497,7 @@ static void counts_external_resources(void **state)
 
 static void tells_why_a_broker_is_not_reached(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -517,7 +517,7 @@ static void tells_why_a_broker_is_not_reached(void **state)
 
 static void waits_for_a_broker_to_come(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
     const struct lilyq_connection patient = {.wait_millis = 60000};
 
@@ -531,7 +531,7 @@ static void waits_for_a_broker_to_come(void **state)
 
 static void waits_no_longer_than_it_may(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
     const struct lilyq_connection patient = {.wait_millis = 300};
     const uint64_t start = lq_now_millis();
@@ -548,7 +548,7 @@ static void waits_no_longer_than_it_may(void **state)
 
 static void waits_within_the_time_of_the_whole_run(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
     const struct lilyq_connection hasty = {.wait_millis = 60000,
                                            .timeout_millis = 300};
@@ -563,7 +563,7 @@ static void waits_within_the_time_of_the_whole_run(void **state)
 
 static void does_not_wait_after_a_refusal(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
     const struct lilyq_connection patient = {.wait_millis = 60000};
 
@@ -584,7 +584,7 @@ static bool stop_at_once(void *data)
 
 static void stops_waiting_when_told(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
     unsigned asked = 0;
     const struct lilyq_hooks hooks = {.stop = stop_at_once, .data = &asked};
@@ -601,7 +601,7 @@ static void stops_waiting_when_told(void **state)
 
 static void stops_between_declarations_when_told(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
     unsigned asked = 0;
     const struct lilyq_hooks hooks = {.stop = stop_at_once, .data = &asked};
@@ -626,7 +626,7 @@ static void keep_last(void *data, size_t done, size_t total)
 
 static void tells_its_progress(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
     size_t last[2] = {0, 1};
     const struct lilyq_hooks hooks = {.progress = keep_last, .data = last};
@@ -640,7 +640,7 @@ static void tells_its_progress(void **state)
 
 static void applies_again(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;
@@ -669,7 +669,7 @@ static void needs_a_plan(void **state)
 
 static void rejects_a_wrong_url(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
     const struct lilyq_connection wrong = {.url = "http://u:secret@h"};
 
@@ -685,7 +685,7 @@ static void rejects_a_wrong_url(void **state)
 
 static void renders_the_report(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
     struct page page;
     const struct lilyq_sink sink = sink_of(&page);
@@ -714,7 +714,7 @@ static void fail_each_allocation(void **state, const char *management_url)
     enum lilyq_status status = LILYQ_NOMEM;
 
     for (size_t limit = 0; status == LILYQ_NOMEM; ++limit) {
-        struct lilyq *const run = plan_orders();
+        struct lilyq *const run = plan_accepted_orders();
         struct lilyq_report report;
         struct page page;
         const struct lilyq_sink sink = sink_of(&page);

@@ -13,12 +13,12 @@ static void counts_what_it_finds(void **state)
 
     (void)state;
     assert_int_equal(lilyq_lint(run, NULL, NULL, &findings), LILYQ_OK);
-    assert_int_equal(findings.errors, 0);
-    assert_int_equal(findings.warnings, 1);
+    assert_int_equal(findings.errors, 1);
+    assert_int_equal(findings.warnings, 0);
     assert_int_equal(findings.notes, 1);
     assert_int_equal(findings.ignored, 0);
     assert_int_equal(lilyq_lint(run, &options, NULL, &findings), LILYQ_OK);
-    assert_int_equal(findings.errors, 2);
+    assert_int_equal(findings.errors, 3);
     assert_int_equal(lilyq_problem_count(run), 0);
     lilyq_free(run);
 }
@@ -29,11 +29,11 @@ static void renders_what_was_found_last(void **state)
         enum lilyq_lint_format format;
         const char *part;
     } forms[] = {
-        {LILYQ_LINT_TEXT, "orders.ini:1: warning: LQ001 [queue:orders."},
+        {LILYQ_LINT_TEXT, "orders.ini:1: error: LQ001 [queue:orders."},
         {LILYQ_LINT_JSON, "\"format\": \"lilyq-lint\""},
         {LILYQ_LINT_SARIF, "\"version\": \"2.1.0\""},
         {LILYQ_LINT_JUNIT, "tests=\"2\" failures=\"1\""},
-        {LILYQ_LINT_GITHUB, "::warning file=orders.ini,line=1,"},
+        {LILYQ_LINT_GITHUB, "::error file=orders.ini,line=1,"},
     };
     static const struct lilyq_lint_style style = {.fails_from =
                                                       LILYQ_SEVERITY_WARNING};
@@ -181,7 +181,7 @@ static void judges_what_a_broker_does(void **state)
 
     (void)state;
     assert_int_equal(lilyq_lint(run, &options, NULL, &findings), LILYQ_OK);
-    assert_int_equal(findings.warnings, 4);
+    assert_int_equal(findings.warnings, 3);
     assert_int_equal(lilyq_render_lint(run, LILYQ_LINT_JSON, NULL, &sink),
                      LILYQ_OK);
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); ++i) {

@@ -3,14 +3,17 @@
 
 #include "commands/api/session.h"
 #include "core/base/scratch.h"
+#include "core/policy/meeting.h"
 #include "core/policy/transition.h"
 #include "core/state/planned.h"
 
 #include "../v2/fixture.h"
 
+#define NO_BOUND "9223372036854775807"
 #define DEFAULTS                                                               \
     "[defaults]\nexchange_name = shop\nretry_attempts = 1\n"                   \
-    "retention.main_max_messages = 9\nretention.main_max_bytes = 1GiB\n"       \
+    "retention.main_max_messages = " NO_BOUND "\n"                             \
+    "retention.main_max_bytes = " NO_BOUND "\n"                                \
     "retention.retry_bucket_max_messages = 9\n"                                \
     "retention.retry_bucket_max_bytes = 1GiB\n"                                \
     "retention.dead_letter_max_messages = 9\n"                                 \
@@ -18,10 +21,15 @@
 #define ENTRY(name, keys) "[queue:" name "]\nrouting_key = " name "\n" keys
 #define TRANSIENT "durable = false\n"
 #define MORE_RETRIES "retry_attempts = 2\n"
-#define NEW_LIMIT "retention.main_max_messages = 10\n"
-#define TINY "retention.main_max_bytes = 5\n"
+#define NEW_LIMIT "retention.dead_letter_max_messages = 10\n"
+#define BOUND "retention.main_max_messages = 10\n"
+#define TINY "retention.dead_letter_max_bytes = 5\n"
 #define DEAD_TO(exchange, key)                                                 \
     "dead_letter_exchange = " exchange "\ndead_letter_routing_key = " key "\n"
+
+#define ON_KEY(name, key) "[queue:" name "]\nrouting_key = " key "\n"
+#define SECTION(name, keys)                                                    \
+    "[bindings:" name "]\nexchange_name = shop\nrouting_keys = " keys "\n"
 
 #define QUEUE(name, arguments)                                                 \
     "{\"name\":\"" name "\",\"durable\":true,\"arguments\":{" arguments "}}"
@@ -32,6 +40,29 @@
     "\"x-dead-letter-routing-key\":\"dead\","                                  \
     "\"x-dead-letter-strategy\":\"at-least-once\""
 
+#define FILE_OF(queues, bindings, policies)                                    \
+    "{\"exchanges\":[{\"name\":\"x\",\"type\":\"direct\"}],\"queues\":"        \
+    "[" queues "],\"bindings\":[" bindings "],\"policies\":[" policies "]}"
+#define BIND(key, queue)                                                       \
+    "{\"source\":\"x\",\"routing_key\":\"" key "\",\"destination\":\"" queue   \
+    "\"}"
+#define POLICY(name, pattern, keys)                                            \
+    "{\"name\":\"" name "\",\"pattern\":\"" pattern "\",\"definition\":{" keys \
+    "}}"
+#define WAIT(name, key)                                                        \
+    QUEUE(name, "\"x-message-ttl\":9000,\"x-dead-letter-exchange\":\"x\","     \
+                "\"x-dead-letter-routing-key\":\"" key "\"")
+#define RETRYING(policies)                                                     \
+    FILE_OF(QUEUE("a", "") "," WAIT("a.retry", "a"), BIND("a", "a"), policies)
+#define SHARING_QUEUES                                                         \
+    QUEUE("a", "") "," QUEUE("b", "") "," WAIT("a.retry", "k")
+#define SHARING_BINDINGS BIND("k", "a") "," BIND("k", "b")
+#define TTL(millis) "\"message-ttl\":" millis
+#define QUORUM(arguments)                                                      \
+    QUEUES(QUEUE("a", "\"x-queue-type\":\"quorum\"," arguments))
+#define MINUS_ONE "\"x-delivery-limit\":-1"
+#define TO_DLX "\"x-overflow\":\"reject-publish-dlx\""
+
 struct row {
     const char *rule;
     const char *broker; /* the files that it has; NULL: another queue */
@@ -39,6 +70,7 @@ struct row {
     const char *ignore;    /* that the refusal prints; NULL: the run goes on */
     size_t known;          /* errors that the broker has */
     const char *temporary; /* a further queue that it has; or NULL */
+    const char *version;   /* of the broker; or NULL */
 };
 
 static struct row rows[] = {
@@ -89,6 +121,60 @@ static struct row rows[] = {
      NULL, .known = 1},
     {"a killed migration is finished", NULL, QUEUES(QUEUE("a", LOST)), NULL,
      .known = 1, "a.lilyq-migrate"},
+    {"a new classic entry with bounds", NULL, ENTRY("a", BOUND), "LQ001:a",
+     .known = 0},
+    {"a first bound", ENTRY("a", ""), ENTRY("a", BOUND), "LQ001:a", .known = 0},
+    {"the first retry of a bounded entry",
+     ENTRY("a", BOUND "retry_attempts = 0\n"), ENTRY("a", BOUND), "LQ001:a",
+     .known = 0},
+    {"a bounded entry with other delays and bounds", ENTRY("a", BOUND),
+     ENTRY("a",
+           "retention.main_max_messages = 5\nretry_backoff_millis = 700\n"),
+     NULL, .known = 1},
+    {"a tiny bound excuses no second one", ENTRY("a", TINY),
+     ENTRY("a", TINY "retention.retry_bucket_max_bytes = 5\n"), "LQ022:a",
+     .known = 1},
+    {"a third entry on a shared key",
+     ON_KEY("a", "k") ON_KEY("b", "k") ON_KEY("c", "c"),
+     ON_KEY("a", "k") ON_KEY("b", "k") ON_KEY("c", "k"), "LQ003:c", .known = 1},
+    {"one of three entries leaves a shared key",
+     ON_KEY("a", "k") ON_KEY("b", "k") ON_KEY("c", "k"),
+     ON_KEY("a", "a") ON_KEY("b", "k") ON_KEY("c", "k"), NULL, .known = 1},
+    {"two entries come to share a second key",
+     ON_KEY("a", "a") ON_KEY("b", "b") SECTION("b", "a"),
+     ON_KEY("a", "a") ON_KEY("b", "b") SECTION("b", "a") SECTION("a", "b"),
+     "LQ003:b", .known = 1},
+    {"a third defined queue gets the retries",
+     FILE_OF(SHARING_QUEUES, SHARING_BINDINGS, ""),
+     FILE_OF(SHARING_QUEUES "," QUEUE("c", ""),
+             SHARING_BINDINGS "," BIND("k", "c"), ""),
+     "LQ003:a.retry", .known = 1},
+    {"a further key without a dead-letter route",
+     FILE_OF(QUEUE("a", LOST), BIND("k", "a"), ""),
+     FILE_OF(QUEUE("a", LOST), BIND("k", "a") "," BIND("l", "a"), ""),
+     "LQ047:a", .known = 1},
+    {"a short TTL excuses no expiry",
+     RETRYING(POLICY("p", "retry", TTL("5000"))),
+     RETRYING(POLICY("p", "retry", TTL("5000") ",\"expires\":60000")),
+     "LQ040:a.retry", .known = 1},
+    {"a short TTL gets shorter", RETRYING(POLICY("p", "retry", TTL("5000"))),
+     RETRYING(POLICY("p", "retry", TTL("4000"))), "LQ040:a.retry", .known = 0},
+    {"a short TTL gets longer", RETRYING(POLICY("p", "retry", TTL("5000"))),
+     RETRYING(POLICY("p", "retry", TTL("6000"))), NULL, .known = 1},
+    {"-1 is a limit of 0 before 4.0", NULL, QUORUM(MINUS_ONE), "LQ049:a",
+     .version = "3.13.7"},
+    {"and no limit from 4.0 on", NULL, QUORUM(MINUS_ONE), NULL,
+     .version = "4.2.5"},
+    {"a broker that has -1 already", QUORUM(MINUS_ONE),
+     QUORUM(MINUS_ONE ",\"x-max-length\":5"), NULL, .known = 1,
+     .version = "3.13.7"},
+    {"a quorum queue takes reject-publish-dlx for drop-head", QUORUM(TO_DLX),
+     QUORUM(TO_DLX ",\"x-max-length\":5"), "LQ034:a", .known = 0},
+    {"a member of the file accepts an error", NULL,
+     "{\"lilyq_ignore\":{\"LQ047:a\":\"a "
+     "test\"},\"exchanges\":[],\"bindings\":[],\"queues\":[" QUEUE(
+         "a", LOST) "," QUEUE("b", LOST) "]}",
+     "LQ047:b", .known = 0},
     {"a name is quoted for a shell", NULL, QUEUES(QUEUE("a b", LOST)),
      "'LQ047:a b'", .known = 0},
     {"a name that is not printable is left out", NULL,
@@ -136,6 +222,8 @@ static void check_row(void **state)
         queue->name = row->temporary;
         assert_int_equal(lq_live_add_queue(&before, queue), LQ_OK);
     }
+    before = lq_live_as_defined(&before, former->wanted.first.all, &run->arena);
+    before.version = row->version;
     before.parts |= LQ_LIVE_HAS_POLICIES | LQ_LIVE_HAS_OPERATOR_POLICIES;
     assert_int_equal(
         lq_live_as_planned(run->wanted.first.all, &before, &run->arena, &after),

@@ -528,7 +528,7 @@ static void rejects_what_policies_do_not_go_with(void **state)
 
 static void a_topology_without_any_needs_no_writing(void **state)
 {
-    struct lilyq *const run = plan_orders();
+    struct lilyq *const run = plan_accepted_orders();
     struct lilyq_report report;
 
     (void)state;

@@ -45,8 +45,8 @@ static void orders_by_entry_and_then_by_severity(void **state)
 {
     static const enum lq_lint_code codes[] = {
         LQ_LINT_TRANSIENT_LETTER,      LQ_LINT_EXPIRING_LETTER,
-        LQ_LINT_SHARED_ROUTING_KEY,    LQ_LINT_TRANSIENT_MAIN,
-        LQ_LINT_LOSS_FULL_MAIN,        LQ_LINT_DLQ_BELOW_BUCKET,
+        LQ_LINT_LOSS_FULL_MAIN,        LQ_LINT_SHARED_ROUTING_KEY,
+        LQ_LINT_TRANSIENT_MAIN,        LQ_LINT_DLQ_BELOW_BUCKET,
         LQ_LINT_JITTER_WITHOUT_EFFECT, LQ_LINT_TRANSIENT_LETTER,
     };
     struct lq_entry entries[] = {entry_at(1, "a"), retrying_at(5, "b")};
@@ -58,8 +58,8 @@ static void orders_by_entry_and_then_by_severity(void **state)
     entries[1].queue_type = LQ_CLASSIC;
     report = judge(*state, entries, 2, NULL);
     assert_codes(&report, codes, COUNT(codes));
-    assert_int_equal(report.counts[LILYQ_SEVERITY_ERROR], 2);
-    assert_int_equal(report.counts[LILYQ_SEVERITY_WARNING], 2);
+    assert_int_equal(report.counts[LILYQ_SEVERITY_ERROR], 3);
+    assert_int_equal(report.counts[LILYQ_SEVERITY_WARNING], 1);
     assert_int_equal(report.counts[LILYQ_SEVERITY_NOTE], 4);
 }
 
@@ -123,9 +123,9 @@ static void allows_the_name_of_an_exchange_that_every_broker_has(void **state)
     entry.dead_letter_exchange = "failed";
     entry.retry_attempts = 1;
     report = judge(*state, &entry, 1, NULL);
-    assert_int_equal(lq_lint_at(&report, 0)->code, LQ_LINT_RESERVED_NAME);
+    assert_int_equal(lq_lint_at(&report, 1)->code, LQ_LINT_RESERVED_NAME);
     assert_non_null(
-        strstr(lq_lint_at(&report, 0)->text, "amq.direct.retry.v2"));
+        strstr(lq_lint_at(&report, 1)->text, "amq.direct.retry.v2"));
 }
 
 static void shows_the_versions_that_a_rule_holds_for(void **state)

@@ -1,0 +1,196 @@
+/* Asks the broker whether publishers still use a key that the run replaces. */
+#include "commands/sync/run.h"
+
+#include "change/loss/former_keys.h"
+#include "core/base/clock.h"
+#include "core/base/hooks.h"
+#include "core/base/text.h"
+#include "core/model/names.h"
+
+#include <unistd.h>
+
+/* A key counts as unused after so long without a message. */
+#define LISTEN_SECONDS 10
+#define PREFETCH 100
+
+#define STOP_PUBLISHERS                                                        \
+    "stop the publishers, and give sync '--publishers-stopped'"
+
+/* Whether a broker still lacks a planned binding of a queue. */
+static bool lacks_binding(const struct lq_former_keys *keys,
+                          const struct lq_rekeyed_queue *queue)
+{
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(keys->after->live, queue->new_name);
+         at; at = at->next) {
+        const struct lq_live_binding *old =
+            lq_live_bindings_to(keys->before->live, queue->name);
+
+        while (old && !(lq_str_equal(old->source, at->source) &&
+                        lq_str_equal(old->routing_key, at->routing_key))) {
+            old = old->next;
+        }
+        if (!old) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void refuse_key(const struct lq_former_keys *keys,
+                       const struct lq_rekeyed_queue *queue,
+                       const struct lq_message *message, struct lq_diags *diags)
+{
+    lq_error(diags, NULL,
+             "messages still arrive with key '%s' of exchange '%s', and would "
+             "no longer reach queue '%s': %s once all publishers use the new "
+             "key; or " STOP_PUBLISHERS,
+             lq_strndup(diags->arena, (const char *)message->routing_key.at,
+                        message->routing_key.length),
+             lq_strndup(diags->arena, (const char *)message->exchange.at,
+                        message->exchange.length),
+             queue->name,
+             lacks_binding(keys, queue)
+                 ? "run 'lilyq migrate', which keeps both keys, and sync"
+                 : "repeat this run");
+}
+
+/* Adds the error of a check that has not been made. */
+static void refuse_unchecked(const struct lq_live_binding *binding,
+                             const char *reason, struct lq_diags *diags)
+{
+    lq_error(diags, NULL,
+             "cannot check whether publishers still use key '%s' of exchange "
+             "'%s': %s; to go on without the check, " STOP_PUBLISHERS,
+             binding->routing_key, binding->source, reason);
+}
+
+/*
+ * Judges what the session's consumer gets, up to the first message that would
+ * be lost. Sets `used` to the queue of that message. Returns as a session does.
+ */
+static enum lq_status listen(struct lq_session *session,
+                             const struct lq_former_keys *keys,
+                             const char **used)
+{
+    const uint64_t until = lq_now_millis() + LISTEN_SECONDS * UINT64_C(1000);
+    struct lq_delivery delivery;
+
+    while (lq_now_millis() < until) {
+        if (lq_session_is_cancelled(session)) {
+            return LQ_REFUSED;
+        }
+        enum lq_status status =
+            lq_consumer_next(session->consumer, until, &delivery);
+
+        if (status != LQ_OK) {
+            return status;
+        }
+        if (delivery.kind == LQ_NO_DELIVERY) {
+            continue;
+        }
+        if (delivery.kind != LQ_DELIVERY) {
+            refuse_unchecked(keys->first->binding,
+                             "the broker has ended the check", session->diags);
+            return LQ_OK;
+        }
+        const struct lq_rekeyed_queue *const queue =
+            lq_former_keys_judge(keys, &delivery.message);
+
+        if (queue) {
+            refuse_key(keys, queue, &delivery.message, session->diags);
+            *used = queue->name;
+            return LQ_OK;
+        }
+        status = lq_consumer_ack(session->consumer, delivery.tag, false);
+        if (status != LQ_OK) {
+            return status;
+        }
+    }
+    return LQ_OK;
+}
+
+/* Binds a queue of the run's own with the former keys, and listens to it. */
+static enum lq_status ask_broker(struct lq_session *session,
+                                 const struct lq_former_keys *keys,
+                                 const char **used)
+{
+    const char *const name =
+        lq_format(session->diags->lasting, LQ_LOCK_PREFIX "keys.%lld.%ld",
+                  (long long)lq_unix_millis(), (long)getpid());
+    struct lq_answer answer;
+    enum lq_status status =
+        lq_consumer_bind_copies(session->consumer, name, keys->bindings.items,
+                                keys->bindings.count, &answer);
+
+    if (status == LQ_OK && answer.kind == LQ_DONE) {
+        status = lq_consumer_start(session->consumer, name, PREFETCH, &answer);
+    }
+    if (status != LQ_OK) {
+        return status;
+    }
+    if (answer.kind == LQ_DONE) {
+        lq_hooks_notice(session->hooks,
+                        lq_format(session->diags->arena,
+                                  "checking for %d s whether publishers still "
+                                  "use a former key",
+                                  LISTEN_SECONDS));
+        status = listen(session, keys, used);
+    } else {
+        refuse_unchecked(keys->first->binding,
+                         answer.shown ? answer.shown : answer.text,
+                         session->diags);
+    }
+    /* the broker would delete the queue only some time after the disconnect */
+    if (status == LQ_OK) {
+        status = lq_consumer_let_go(session->consumer, &answer);
+    }
+    if (status == LQ_OK) {
+        status = lq_consumer_unlock(session->consumer, name, &answer);
+    }
+    return status;
+}
+
+enum lq_status lq_run_check_keys(struct lq_steps_run *run,
+                                 const struct lq_prediction *prediction,
+                                 const char **used)
+{
+    const struct lq_run_part *const deletions =
+        lq_run_part_in(run, prediction->vhost, false);
+
+    if (!deletions || deletions->steps.items.count == 0 ||
+        !prediction->change.plan || run->survey.assumes_idle ||
+        (run->migrate && run->migrate->publishers_stopped)) {
+        return LQ_OK;
+    }
+    const struct lq_former_keys keys =
+        lq_former_keys_find(&prediction->change, deletions->about.before);
+
+    if (keys.unchecked) {
+        refuse_unchecked(keys.unchecked,
+                         "a queue for the check could take messages away from "
+                         "the other queues of such an exchange",
+                         run->diags);
+    }
+    if (keys.bindings.count == 0 || run->diags->arena->failed) {
+        return lq_arena_status(run->diags->arena, LQ_OK);
+    }
+    if (run->plan.is_preview) {
+        lq_warning(run->diags, NULL,
+                   "a preview cannot check whether publishers still use key "
+                   "'%s' of exchange '%s'; if they do, the run is refused",
+                   keys.first->binding->routing_key,
+                   keys.first->binding->source);
+        return LQ_OK;
+    }
+    /* on a connection of its own, whose end removes the queue in any case */
+    struct lq_session session = {.client = NULL};
+
+    lq_session_use(&session, run->survey.client);
+    enum lq_status status = lq_connect_to_count(&session);
+    if (status == LQ_OK) {
+        status = ask_broker(&session, &keys, used);
+    }
+    lq_session_close(&session);
+    return status;
+}

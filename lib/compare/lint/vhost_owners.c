@@ -1,0 +1,106 @@
+/* Finds the policies of the files that drop messages of other owners' queues.
+ */
+#include "compare/lint/vhost.h"
+
+#include "core/base/text.h"
+#include "core/model/arguments.h"
+#include "core/state/owners.h"
+
+/* The policy or operator policy of the files that gives a setting; or NULL. */
+static const struct lq_policy *find_policy(const struct lq_topology *plan,
+                                           const struct lq_setting *setting)
+{
+    const bool of_operator = setting->source == LQ_SET_BY_OPERATOR_POLICY;
+    const struct lq_policy *const list =
+        of_operator ? plan->operator_policies : plan->policies;
+    const size_t count =
+        of_operator ? plan->operator_policy_count : plan->policy_count;
+
+    for (size_t i = 0; i < count; ++i) {
+        if (lq_str_equal(list[i].name, setting->policy->name)) {
+            return &list[i];
+        }
+    }
+    return NULL;
+}
+
+/* Whether a queue loses messages to the limit that is set for an argument. */
+static bool drops_messages(const struct lq_queue_node *node,
+                           const char *argument)
+{
+    if (lq_str_equal(argument, "x-delivery-limit")) {
+        const int64_t limit = lq_queue_number(node, argument);
+        const int64_t usual =
+            lq_broker_default(node->facts.broker, LQ_DEFAULT_OF_DELIVERY_LIMIT);
+
+        return !node->exchange && limit >= 0 && (usual < 0 || limit < usual);
+    }
+    if (lq_has_prefix(argument, "x-max-length")) {
+        return lq_queue_is(node, "stream") || lq_vhost_drops_head(node);
+    }
+    return true;
+}
+
+static void check_limit(struct lq_vhost_lint *lint,
+                        const struct lq_queue_node *node, const char *owner,
+                        const char *argument)
+{
+    struct lq_arena *const arena = lint->graph->arena;
+    const char *const name = node->queue->name;
+    const struct lq_setting setting = lq_setting_of(&node->facts, argument);
+
+    if (!setting.policy || !drops_messages(node, argument)) {
+        return;
+    }
+    const struct lq_policy *const policy = find_policy(lint->input, &setting);
+    const bool is_shared = lq_owner_lists(lint->graph->live, owner,
+                                          LQ_LINE_POLICY, setting.policy->name);
+
+    /* a limit that the queue has from any policy is no new harm */
+    if (!lint->is_before_run && (!policy || is_shared)) {
+        return;
+    }
+    const int64_t limit = setting.text
+                              ? (int64_t)lq_max_age_seconds(setting.text)
+                              : setting.number;
+    struct lq_lint_finding finding = {
+        .code = LQ_LINT_POLICY_DELETES,
+        .severity = LILYQ_SEVERITY_ERROR,
+        .place.file = lint->file,
+        .external = name,
+        .identity = {.queue = name, .cause = argument, .limit = limit},
+        .text = lq_shown(
+            arena,
+            lq_format(arena, "%s drops messages of queue '%s' of owner '%s'",
+                      lq_vhost_setting(lint, node, argument), name, owner)),
+        .advice = "narrow the pattern of the policy to your own queues"};
+
+    if (policy && policy->place) {
+        finding.place = *policy->place;
+    }
+    lq_vhost_add(lint, finding);
+}
+
+void lq_vhost_check_other_owner(struct lq_vhost_lint *lint,
+                                const struct lq_queue_node *node)
+{
+    static const char *const arguments[] = {
+        "x-message-ttl",      "x-expires", "x-max-length",
+        "x-max-length-bytes", "x-max-age", "x-delivery-limit"};
+    const struct lq_topology *const plan = lint->input;
+    const struct lq_live *const live = lint->graph->live;
+
+    if (!plan || live->lists.count == 0 ||
+        plan->policy_count + plan->operator_policy_count == 0 ||
+        lint->planned[lq_graph_node(lint->graph, node->queue->name) -
+                      lint->graph->nodes]) {
+        return;
+    }
+    const char *const owner = lq_other_owner(
+        live, plan->owner,
+        lq_line_of(LQ_LINE_QUEUE, node->queue->name, lint->graph->arena));
+
+    for (size_t i = 0; owner && i < LQ_COUNT_OF(arguments); ++i) {
+        check_limit(lint, node, owner, arguments[i]);
+    }
+}

@@ -1,0 +1,139 @@
+/* Which bindings a run replaces, and which messages still need them. */
+#include "change/loss/former_keys.h"
+
+#include "change/steps/deployed.h"
+#include "core/policy/transition.h"
+#include "core/state/planned.h"
+#include "core/state/rekeyed.h"
+
+#include "../steps/run.h"
+
+#define ON(queue, key) ", binding amq.topic queue " queue " " key
+#define QUEUES "queue a, queue b"
+#define LISTED(key) ON("a", key)
+#define MARKED(key) LISTED(key) ", replaced binding amq.topic queue a " key
+
+struct row {
+    const char *rule;
+    struct scene scene;
+    const char *steps;   /* after those that bind what the files have */
+    size_t checked;      /* bindings */
+    const char *lost;    /* a key whose messages would be lost; or NULL */
+    const char *arrives; /* a key that the check gets in vain; or NULL */
+};
+
+#define UNBIND(key) "-binding amq.topic queue a " key
+
+static struct row rows[] = {
+    {"a key is replaced in one run",
+     .scene = {.files = QUEUES ON("a", "new"), QUEUES ON("a", "old")},
+     UNBIND("old"), 1, .lost = "old"},
+    {"one key of several is replaced",
+     .scene = {.files = QUEUES ON("a", "new") ON("a", "k"),
+               QUEUES ON("a", "old") ON("a", "k")},
+     UNBIND("old"), 1, .lost = "old"},
+    {"a key that only leaves the file ends a subscription",
+     .scene = {.files = QUEUES ON("a", "k"),
+               QUEUES ON("a", "old") ON("a", "k"),
+               QUEUES LISTED("old") LISTED("k")},
+     UNBIND("old"), .checked = 0},
+    {"so it does while another queue gains a key",
+     .scene = {.files = QUEUES ON("b", "new"),
+               QUEUES ON("a", "old"),
+               QUEUES LISTED("old")},
+     UNBIND("old"), .checked = 0},
+    {"an earlier run has bound the new key, and has marked the former",
+     .scene = {.files = QUEUES ON("a", "new"),
+               QUEUES ON("a", "old") ON("a", "new"),
+               QUEUES MARKED("old") LISTED("new")},
+     UNBIND("old"), 1, .lost = "old"},
+    {"a run without the list has bound the new key",
+     .scene = {.files = QUEUES ON("a", "new"),
+               QUEUES ON("a", "old") ON("a", "new"),
+               QUEUES LISTED("old")},
+     UNBIND("old"), 1, .lost = "old"},
+    {"a revert replaces the new key",
+     .scene = {.files = QUEUES ON("a", "old"),
+               QUEUES ON("a", "old") ON("a", "new"),
+               QUEUES MARKED("old") LISTED("new")},
+     UNBIND("new"), 1, .lost = "new"},
+    {"without a list, the former key of an entry is replaced",
+     .scene = {.files = "entry a", "entry a, binding orders queue a old"},
+     "-binding orders queue a old", .checked = 1},
+    {"a wider pattern needs no check",
+     .scene = {.files = QUEUES ON("a", "o.#"), QUEUES ON("a", "o.paid")},
+     UNBIND("o.paid"), .checked = 0},
+    {"a narrower pattern loses only the other keys",
+     .scene = {.files = QUEUES ON("a", "o.paid"), QUEUES ON("a", "o.#")},
+     UNBIND("o.#"), 1, .lost = "o.sent", .arrives = "o.paid"},
+    {"a key that moves needs no check",
+     .scene = {.files = QUEUES ON("a", "new") ON("b", "old"),
+               QUEUES ON("a", "old")},
+     UNBIND("old"), .checked = 0},
+    {"a part of a pattern moves",
+     .scene = {.files = QUEUES ON("a", "o.paid") ON("b", "o.sent"),
+               QUEUES ON("a", "o.*")},
+     UNBIND("o.*"), 1, .lost = "o.due", .arrives = "o.sent"},
+    {"a new audit queue takes no key over",
+     .scene = {.files = QUEUES ON("a", "new") ON("b", "#"),
+               QUEUES ON("a", "old")},
+     UNBIND("old"), 1, .lost = "old"},
+    {"another subscriber does not stand in for the queue",
+     .scene = {.files = QUEUES ON("a", "new") ON("b", "old"),
+               QUEUES ON("a", "old") ON("b", "old")},
+     UNBIND("old"), 1, .lost = "old"},
+    {"a binding between exchanges is narrowed",
+     .scene =
+         {.files =
+              "queue a, binding amq.topic exchange amq.direct o.*, "
+              "binding amq.direct queue a o.paid, binding amq.direct queue a "
+              "lost",
+          "queue a, binding amq.topic exchange amq.direct #, "
+          "binding amq.direct queue a o.paid, binding amq.direct queue a lost"},
+     "-binding amq.topic exchange amq.direct #", 1, .lost = "lost",
+     .arrives = "log.debug"},
+    {"a message with another key has come by its header CC",
+     .scene = {.files = QUEUES ON("a", "new"), QUEUES ON("a", "old")},
+     UNBIND("old"), 1, .lost = "other"},
+};
+
+static const struct lq_rekeyed_queue *
+judge_key(const struct lq_former_keys *keys, const char *key)
+{
+    return lq_former_keys_judge(
+        keys, &(struct lq_message){lq_bytes_of("amq.topic"), lq_bytes_of(key),
+                                   .properties = {(const uint8_t *)"\0", 2}});
+}
+
+static void check(const struct row *row, struct fixture *fixture)
+{
+    struct lq_arena *const arena = &fixture->arena;
+    struct lq_steps_run run;
+    struct lq_live after;
+
+    open_run(&row->scene, &fixture->diags, &run);
+    plan_run(&run, row->steps);
+    const struct lq_topology *const plan = run.wanted.first.all;
+    const struct lq_live *const before =
+        lq_run_reading(&run, &run.wanted.first);
+    struct lq_vhost_change change = lq_vhost_change_of(before, plan, arena);
+
+    assert_int_equal(lq_live_as_planned(plan, before, arena, &after), LQ_OK);
+    assert_int_equal(lq_live_take_steps(&after, &run.plan.steps), LQ_OK);
+    lq_vhost_change_add(&change, &after);
+    const struct lq_former_keys keys = lq_former_keys_find(&change, NULL);
+
+    assert_int_equal(keys.bindings.count, row->checked);
+    if (row->lost) {
+        const struct lq_rekeyed_queue *const queue =
+            judge_key(&keys, row->lost);
+
+        assert_non_null(queue);
+        assert_string_equal(queue->name, "a");
+    }
+    if (row->arrives) {
+        assert_null(judge_key(&keys, row->arrives));
+    }
+}
+
+TEST_ROWS(rows, check)
