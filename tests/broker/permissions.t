@@ -334,6 +334,13 @@ is "$(api GET "queues/$vhost/mail/bindings" | jq -r 'map("\(.source):\(.routing_
     select(test("^(:|lilyq)") | not)) | sort | join(" ")')" \
     'billing:paid events:order.* orders:mail' 'which keeps its other bindings'
 leaves_alone migrator billing
+subscriber settled | sed 's/^retention.main_max_messages = /&9/' >rekeyed.ini
+read_patterns < <("$lilyq" permissions --role deployer rekeyed.ini)
+grant deployer
+as_user sync --yes --against edited.ini rekeyed.ini \
+    --management-url "http://127.0.0.1:$BROKER_API_PORT"
+like "$status $err" '^0 .*whether publishers still use a former key' 'a deployer checks a replaced key'
+unlike "$err" 'cannot check|ACCESS' 'with no further permission'
 api PUT "users/$user" "{\"password\":\"$user_password\",\"tags\":\"\"}"
 
 grant consumer

@@ -420,6 +420,36 @@ static struct lq_pattern with_replays(struct lq_pattern pattern,
     return pattern;
 }
 
+/* The pattern of these names, and of the queue that checks replaced keys. */
+static struct lq_pattern with_key_check(const struct lq_array *names,
+                                        struct lq_arena *arena)
+{
+    static const char alternative[] = "|^lilyq\\.lock\\.keys\\.";
+    struct lq_pattern pattern = write_pattern(names, LQ_PATTERN_PLAIN, arena);
+
+    if (pattern.length + strlen(alternative) > LQ_PATTERN_MAX_LENGTH) {
+        pattern = write_pattern(names, LQ_PATTERN_SHORT, arena);
+    }
+    pattern.text = lq_format(arena, "%s%s", pattern.text, alternative);
+    pattern.length += strlen(alternative);
+    pattern.compiled_bytes += 2 * strlen(alternative);
+    return pattern;
+}
+
+static struct lq_pattern role_pattern(const struct lq_topology *topology,
+                                      enum lilyq_role role,
+                                      const struct lq_array *names,
+                                      struct lq_arena *arena)
+{
+    if (role == LILYQ_DEPLOYER && names->count > 0) {
+        return with_key_check(names, arena);
+    }
+    if (role == LILYQ_OPERATOR) {
+        return with_replays(find_pattern(names, arena), topology, arena);
+    }
+    return find_pattern(names, arena);
+}
+
 static enum lq_status build_exact(const struct lq_topology *topology,
                                   enum lilyq_role role, struct lq_diags *diags,
                                   struct lq_permissions *out)
@@ -433,13 +463,8 @@ static enum lq_status build_exact(const struct lq_topology *topology,
         status = check_names(&grants, diags);
     }
     for (unsigned i = 0; i < LQ_ACCESS_COUNT && status == LQ_OK; ++i) {
-        const struct lq_pattern pattern =
-            find_pattern(&grants.names[i], diags->arena);
-
         set_pattern(out, i,
-                    role == LILYQ_OPERATOR
-                        ? with_replays(pattern, topology, diags->arena)
-                        : pattern,
+                    role_pattern(topology, role, &grants.names[i], diags->arena),
                     &worst);
     }
     return status == LQ_OK ? check_size(&worst, role, diags) : status;

@@ -3,6 +3,8 @@
 #include "../limit.h"
 #include "plan_fixture.h"
 
+#define KEY_CHECK "|^lilyq\\.lock\\.keys\\."
+
 static void writes_a_pattern_for_each_permission(void **state)
 {
     struct fixture *const fixture = *state;
@@ -15,13 +17,13 @@ static void writes_a_pattern_for_each_permission(void **state)
                      LQ_OK);
     assert_string_equal(permissions.patterns[LQ_CONFIGURE],
                         "^(orders(\\.(dlx|retry)\\.v2)?|q(\\.(dlq\\.v2|retry\\."
-                        "v2\\.(1000|2000)ms))?)\\z");
+                        "v2\\.(1000|2000)ms))?)\\z" KEY_CHECK);
     assert_string_equal(permissions.patterns[LQ_WRITE],
                         "^(orders(\\.dlx\\.v2)?|q(\\.(dlq\\.v2|retry\\.v2\\."
-                        "(1000|2000)ms))?)\\z");
+                        "(1000|2000)ms))?)\\z" KEY_CHECK);
     assert_string_equal(permissions.patterns[LQ_READ],
                         "^(orders(\\.(dlx|retry)\\.v2)?|q(\\.retry\\.v2\\."
-                        "(1000|2000)ms)?)\\z");
+                        "(1000|2000)ms)?)\\z" KEY_CHECK);
     assert_reported(fixture, NULL, 0);
 }
 
