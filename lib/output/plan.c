@@ -250,6 +250,10 @@ static void write_records(struct lq_json *json, json_t *records)
 
     json_object_foreach(records, key, list)
     {
+        if (json_is_object(list)) {
+            lq_json_value(json, key, json_incref(list));
+            continue;
+        }
         lq_json_lines_begin(json, key);
         for (size_t i = 0; i < json_array_size(list); ++i) {
             lq_json_value(json, NULL, json_incref(json_array_get(list, i)));

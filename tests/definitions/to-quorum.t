@@ -192,6 +192,25 @@ shows '[.parameters[].name]' '["cap"]' 'operator policies are listed'
 on_broker sync --yes capped.json
 exits 0 "and sync takes such a file without '--whole-file'"
 
+jq -n '{lilyq_ignore: {LQ052: "known"}, exchanges: [],
+    queues: [{name: "work", durable: true}, {name: "work.wait", durable: true, arguments: {
+        "x-message-ttl": 5000, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "work"}}],
+    policies: [{name: "all", pattern: "", priority: 2, "apply-to": "queues",
+        definition: {"queue-leader-locator": "balanced"}}]}' >delay.json
+convert delay.json
+echo "$out" >protected.json
+shows '.policies[] | select(.name != "all") | [.name, .priority, (.definition | keys)]' \
+    '["work.wait.at-least-once",3,["dead-letter-strategy","overflow","queue-leader-locator"]]' \
+    'a delay queue gets at-least-once, and keeps the keys of its policy'
+shows .lilyq_ignore '{"LQ052":"known"}' 'accepted findings stay accepted'
+convert protected.json
+is "$out" "$(<protected.json)" 'and a second conversion adds no policy'
+run "$lilyq" lint --broker-version 4.2 protected.json
+hasnt "$out" LQ002 'lint finds that it loses no retry in a restart'
+jq 'del(.policies)' protected.json >unprotected.json
+run "$lilyq" lint --broker-version 4.2 unprotected.json
+like "$out" "LQ002.*'work.wait'" 'as it would without that policy'
+
 # The broker chooses the winner of a tie, whatever the names of the policies.
 new_vhost
 declare_queue work '{"durable": true}'

@@ -12,6 +12,7 @@
 #include "core/base/text.h"
 #include "core/json/value.h"
 #include "core/model/names.h"
+#include "core/model/remark.h"
 #include "core/policy/during.h"
 #include "core/routing/worker.h"
 #include "core/state/object.h"
@@ -375,6 +376,22 @@ static enum lq_status read_broker(void *data)
     return job->whole ? read_whole(job) : read_vhost(job, NULL, &job->topology);
 }
 
+/* Gives a document the "lilyq_ignore" of the files that it replaces. */
+static void keep_ignores(json_t *document, const struct lq_array *ignores,
+                         struct lq_arena *arena)
+{
+    json_t *const member = lq_json_keep(json_object(), arena);
+    bool fails = json_object_set(document, LQ_IGNORE_MEMBER, member);
+
+    for (size_t i = 0; i < ignores->count; ++i) {
+        const struct lq_json_ignore *const at = lq_array_at(ignores, i);
+
+        fails |= json_object_set_new(member, at->findings,
+                                     json_string(at->reason)) != 0;
+    }
+    lq_arena_note(arena, fails ? LQ_NOMEM : LQ_OK);
+}
+
 /* Writes a plan with its records or NULL; converted, if it has a `source`. */
 static enum lq_status write_plan(const struct lq_topology *plan,
                                  const struct lq_records *records,
@@ -387,6 +404,9 @@ static enum lq_status write_plan(const struct lq_topology *plan,
     const size_t errors = diags->error_count;
 
     lists = lists ? lists : lq_json_keep(json_object(), diags->arena);
+    if (source && source->ignores.count > 0) {
+        keep_ignores(lists, &source->ignores, diags->arena);
+    }
     plan = source ? lq_convert_to_quorum(plan, source, lists, diags) : plan;
     const enum lq_status status = lq_diags_status(diags, errors);
 
@@ -403,7 +423,8 @@ enum lq_status lq_export_files(const struct lq_wanted *wanted,
     const struct lq_records_input input = {
         wanted->definitions.files, wanted->definitions.count,
         LQ_RECORDS_EARLIER, wanted->home_vhost};
-    struct lq_quorum_source source = {.conversion = conversion};
+    struct lq_quorum_source source = {.conversion = conversion,
+                                      .ignores = wanted->config->ignores};
     struct lq_records *const records = &source.records;
 
     if (!wanted->records) {

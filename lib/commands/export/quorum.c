@@ -3,6 +3,7 @@
 #include "change/loss/loss.h"
 #include "change/steps/deployed.h"
 #include "commands/export/default_type.h"
+#include "commands/export/delay_queues.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/model/names.h"
@@ -445,6 +446,7 @@ static size_t convert_vhost(struct lq_topology *plan,
 
     lq_losses_warn(&losses, diags);
     lq_warn_unchecked_winners(&change, diags);
+    lq_protect_delay_queues(&after.plan, &before.live, &after.live, diags);
     *plan = after.plan;
     return count;
 }

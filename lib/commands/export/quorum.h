@@ -13,6 +13,7 @@ struct lq_conversion {
 
 /* What a topology does not show, but may keep a queue from being replaced. */
 struct lq_quorum_source {
+    struct lq_array ignores;   /* struct lq_json_ignore, of the files */
     struct lq_map readings;    /* of a broker: struct lq_live, by vhost */
     struct lq_records records; /* of files, for their shovels */
     struct lq_conversion conversion;
