@@ -93,6 +93,23 @@ whole sync --dry-run
 like "$status $said" "^4 .*can lose messages.*'later'" 'a policy can give a delay queue its expiry'
 
 new_vhost
+client_declares jobs ''
+pika "channel.exchange_declare('delays', durable=True)"
+wants quorum
+whole sync --yes
+like "$status $said" "^4 .*the queues of exchange 'delays'.*--force-default-type" \
+    'an exchange for delays is an obstacle while no retry waits'
+whole sync --yes --force-default-type
+is "$status $(default_type)" '0 quorum' 'until the type is forced'
+echo '{"exchanges": [], "queues": [{"name": "jobs", "durable": true}]}' >untyped.json
+on_broker diff untyped.json
+like "$status $(tr -s ' \n' ' ' <<<"$out")" "^0 .*'jobs'.*default of the vhost.*406" \
+    'diff names a classic queue that the file leaves to the new default'
+jq '.queues[0].arguments["x-queue-type"] = "classic"' untyped.json >typed.json
+on_broker diff typed.json
+unlike "$status $out" '^[^0]|406' 'until the file has its type'
+
+new_vhost
 api PUT "vhosts/$vhost" '{"description": "the shop"}'
 client_declares jobs ''
 client_declares ranked '"x-max-priority": 3'

@@ -145,6 +145,7 @@ enum lq_status lq_diff_complete(const struct lq_topology *plan,
         lq_diff_undefined(plan, live, exact, arena, diff);
         lq_diff_mark_reweighted(plan, live, arena, diff);
         lq_diff_default_type(plan, live, arena, diff);
+        lq_diff_untyped_queues(plan, live, arena, diff);
     }
     lq_diff_ended_retirements(plan, live, arena, diff);
     lq_diff_unfinished(plan, live, arena, diff);

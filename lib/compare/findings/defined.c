@@ -327,3 +327,33 @@ void lq_diff_default_type(const struct lq_topology *plan,
                             lq_no_value);
     }
 }
+
+void lq_diff_untyped_queues(const struct lq_topology *plan,
+                            const struct lq_live *live, struct lq_arena *arena,
+                            struct lq_diff *diff)
+{
+    const char *const fallback = live->default_queue_type;
+
+    for (size_t i = 0; fallback && i < plan->queue_count; ++i) {
+        const struct lq_queue *const queue = &plan->queues[i];
+        const struct lq_live_queue *const actual =
+            lq_live_queue(live, queue->name);
+        const char *const type = lq_queue_type_under(queue, fallback);
+
+        if (queue->ownership == LQ_EXTERNAL || lq_queue_type_name(queue) ||
+            !actual || !lq_str_equal_or_null(actual->type, "classic") ||
+            lq_str_equal(type, "classic")) {
+            continue;
+        }
+        struct lq_differ differ = {live, arena, diff, lq_about_queue(queue)};
+
+        differ.about.advice =
+            "the file leaves the type to the default of the vhost, so the "
+            "broker refuses an application that declares the queue without "
+            "x-queue-type (406): set that argument to classic in the file and "
+            "the application; or set it to the default type in the file, and "
+            "sync";
+        lq_differ_add_field(&differ, LQ_DEFAULT_TYPE_DIFFERENT, "type",
+                            lq_text_value(type), lq_text_value(actual->type));
+    }
+}

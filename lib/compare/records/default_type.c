@@ -4,6 +4,7 @@
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/policy/settings.h"
+#include "core/routing/naming.h"
 #include "core/state/object.h"
 #include "core/state/system.h"
 
@@ -173,24 +174,48 @@ const char *lq_name_delay_queues(const struct lq_delay_search *search,
                  : NULL;
 }
 
+/*
+ * An exchange for delays that has no binding now; or NULL. Its delay queues
+ * exist only while a retry waits, as those of Symfony's exchange "delays" do.
+ */
+static const char *find_idle_delay_exchange(const struct lq_live *live)
+{
+    for (size_t i = 0; i < live->exchanges.count; ++i) {
+        const struct lq_live_exchange *const at = lq_live_exchange_at(live, i);
+
+        if ((lq_name_has_word(at->name, "delays") ||
+             lq_name_has_word(at->name, "delay")) &&
+            lq_str_equal_or_null(at->type, "direct") &&
+            !lq_live_is_source(live, at->name)) {
+            return at->name;
+        }
+    }
+    return NULL;
+}
+
 const char *lq_default_type_obstacle(const struct lq_delay_search *search,
                                      const struct lq_live *live,
                                      const char *type)
 {
-    const char *const queues =
-        harms_delay_queues(type) && !lq_ignores_default_type(live)
-            ? lq_name_delay_queues(search, live, false)
-            : NULL;
+    if (!harms_delay_queues(type) || lq_ignores_default_type(live)) {
+        return NULL;
+    }
+    const char *queues = lq_name_delay_queues(search, live, false);
+    const char *const exchange = find_idle_delay_exchange(live);
 
-    return queues ? lq_format(live->arena,
-                              "the default type '%s' can lose messages: a "
-                              "delay queue that "
-                              "expires, and that a client declares without a "
-                              "type, %s. That "
-                              "seems to apply to %s, which the file "
-                              "does not declare. " LQ_DEFAULT_TYPE_WAYS,
-                              type, harm_of(type), queues)
-                  : NULL;
+    if (!queues && exchange) {
+        queues = lq_format(live->arena, "the queues of exchange '%s'",
+                           lq_shown(live->arena, exchange));
+    }
+    if (!queues) {
+        return NULL;
+    }
+    return lq_format(live->arena,
+                     "the default type '%s' can lose messages: a delay queue "
+                     "that expires, and that a client declares without a type, "
+                     "%s. That seems to apply to %s, which the file does not "
+                     "declare. " LQ_DEFAULT_TYPE_WAYS,
+                     type, harm_of(type), queues);
 }
 
 void lq_default_type_check(struct lq_records_job *job,

@@ -46,7 +46,8 @@ const char *lq_name_delay_queues(const struct lq_delay_search *search,
 
 /*
  * Why `type` must not become the default, with the ways on: it would harm a
- * delay queue of `live` that the plan lacks. NULL if there is no such reason.
+ * delay queue of `live` that the plan lacks, or one that a client seems to
+ * declare on demand. NULL if there is no such reason.
  */
 const char *lq_default_type_obstacle(const struct lq_delay_search *search,
                                      const struct lq_live *live,
