@@ -39,10 +39,9 @@ class Outcome:
 
 def run(program, command, directory, environment):
     """Run a command, which is quoted as for a shell."""
-    if program == RELEASED:
-        command = " ".join([command, *(entry["released"] for entry in MEANT.values()
-                                       if "released" in entry
-                                       and re.search(entry["command"], command))])
+    own = "released" if program == RELEASED else "added"
+    command = " ".join([command, *(entry[own] for entry in MEANT.values()
+                                   if own in entry and re.search(entry["command"], command))])
     done = subprocess.run(
         ["lilyq", *shlex.split(command)], executable=program, cwd=directory,
         env={**os.environ, **environment}, stdin=subprocess.DEVNULL, capture_output=True,
@@ -105,7 +104,8 @@ def with_last(value, pattern):
     if isinstance(value, dict):
         return {key: with_last(member, pattern) for key, member in value.items()}
     if isinstance(value, list):
-        return sorted(value, key=lambda item: bool(re.search(pattern, json.dumps(item))))
+        return sorted((with_last(item, pattern) for item in value),
+                      key=lambda item: bool(re.search(pattern, json.dumps(item))))
     return value
 
 
