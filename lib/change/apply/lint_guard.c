@@ -1,6 +1,6 @@
 #include "change/apply/lint_guard.h"
 
-#include "change/steps/deployed.h"
+#include "change/apply/policy_guard.h"
 #include "compare/lint/binding_keys.h"
 #include "core/base/scratch.h"
 #include "core/policy/transition.h"

@@ -28,6 +28,10 @@ enum lq_status lq_change_guard(struct lq_session *session,
                                bool may_spend, struct lq_drop_consent *consent,
                                struct lq_array *out) LQ_CHECK;
 
+/* Sets or deletes an operator policy in `live`, but not in its copies. */
+void lq_live_take_operator_policy(struct lq_live *live,
+                                  const struct lq_record *record, bool deletes);
+
 /*
  * lq_change_guard() for the policies and operator policies of a planned job.
  * Makes a conflict of each that is refused. It is also a conflict if another

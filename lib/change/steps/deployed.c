@@ -1,5 +1,6 @@
 #include "change/steps/deployed.h"
 
+#include "change/apply/policy_guard.h"
 #include "change/steps/replaced.h"
 #include "core/base/scratch.h"
 #include "core/base/text.h"
@@ -111,28 +112,6 @@ static struct lq_topology find_declared(const struct lq_steps *steps,
                                 .binding_count = bindings.count,
                                 .policies = policies.items,
                                 .policy_count = policies.count};
-}
-
-void lq_live_take_operator_policy(struct lq_live *live,
-                                  const struct lq_record *record, bool deletes)
-{
-    const struct lq_array old = live->operator_policies;
-    struct lq_policy wanted;
-    const struct lq_live_policy *policy =
-        !deletes && lq_record_policy(record, live->arena, &wanted)
-            ? lq_live_policy_of(&wanted, live->arena)
-            : NULL;
-
-    lq_array_init(&live->operator_policies, old.item_size);
-    if (policy) {
-        lq_array_add(&live->operator_policies, &policy, live->arena);
-    }
-    for (size_t i = 0; i < old.count; ++i) {
-        policy = lq_live_policy_at(&old, i);
-        if (!lq_json_text_is(record->fields, "name", policy->name)) {
-            lq_array_add(&live->operator_policies, &policy, live->arena);
-        }
-    }
 }
 
 enum lq_status lq_live_take_steps(struct lq_live *live,

@@ -14,10 +14,6 @@ enum lq_status lq_live_deployed(const struct lq_topology *declared,
                                 const struct lq_live *live,
                                 struct lq_live *out) LQ_CHECK;
 
-/* Sets or deletes an operator policy. The arena notes a lack of memory. */
-void lq_live_take_operator_policy(struct lq_live *live,
-                                  const struct lq_record *record, bool deletes);
-
 /*
  * Changes the topology, policies and operator policies of `live` as the steps
  * for its vhost will. LQ_OK or LQ_NOMEM.
