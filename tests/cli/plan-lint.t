@@ -7,15 +7,16 @@
 
 only_api
 
-# write LINE...: the entry "billing" at line 10, and then these lines.
+# write LINE...: the entry "billing" at line 10, and then these lines. $accepted follows
+# the header of the defaults.
 write() {
-    printf '%s\n' '[defaults] # lilyq:ignore LQ001 a test' 'exchange_name = orders' \
-        'retry_attempts = 1' retention.{main,retry_bucket}_max_{messages,bytes}' = 9999999' \
-        retention.dead_letter_max_{messages,bytes}' = 9999998' \
+    printf '%s\n' "[defaults]$accepted" 'exchange_name = orders' 'retry_attempts = 1' \
+        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' \
         '[queue:billing]' 'routing_key = created' "$@" >lilyq.ini
 }
 
-write '[queue:mail]' 'routing_key = created'
+accepted=' # lilyq:ignore LQ001 a test'
+write '[queue:mail]' 'routing_key = created' 'retention.dead_letter_max_messages = 5'
 "$lilyq" plan -q --fail-on never >quiet.json 2>quiet.err
 is "$(<quiet.err)" '' 'a quiet plan shows no error that it does not fail for'
 finding=$("$lilyq" lint -q | grep -A1 'error: LQ003')
@@ -70,6 +71,7 @@ queue '"x-queue-type": "quorum", "x-queue-mode": "lazy"' >refused.json
 queue '"x-queue-version": 1' >former.json
 jq '.queues += [{name: "r"}]' lost.json >two.json
 queue '"x-queue-type": "quorum"' >limited.json
+accepted=''
 write && mv lilyq.ini classic.ini
 write 'queue_type = quorum' && cp lilyq.ini quorum.ini
 write 'queue_type = quorum' '[broker]' 'policies = no' && mv lilyq.ini unprotected.ini
@@ -95,7 +97,7 @@ done <<'END'
 333 lost.json --ignore LQ047:other
 003 classic.ini --ignore LQ001:bill*
 033 classic.ini --ignore LQ001 --ignore LQ003:billing
-033 classic.ini
+333 classic.ini
 003 quorum.ini
 033 unprotected.ini
 003 unprotected.ini --policies
@@ -176,7 +178,7 @@ like "$status $err" '^0 .*warning: LQ014' 'it warns of a transient entry too'
 # A tiny size is an error, unless it has its unit.
 while read -r expected line; do
     write "$line"
-    run "$lilyq" plan --fail-on error
+    run "$lilyq" plan --fail-on error --ignore LQ001
     is "$status $(grep -c 'error: LQ022' "$err_file")" "$expected $((expected / 3))" "$line"
 done <<'END'
 3 retention.main_max_bytes = 1
@@ -189,7 +191,7 @@ done <<'END'
 0 max_message_size_bytes = 512
 END
 write 'retention.main_max_bytes = 900' 'max_message_size_bytes = 100'
-run "$lilyq" plan --fail-on error
+run "$lilyq" plan --fail-on error --ignore LQ001
 exits 0 'a tiny bound may be meant for tiny messages'
 "$lilyq" init | sed 's/256MiB/256B/' >lilyq.ini
 run "$lilyq" plan --fail-on error
@@ -226,7 +228,7 @@ END
 
     write '[defaults:live]' 'queue_type = quorum' '[broker:live]' \
         '[broker:test]' 'policies = no' '[broker:local]' 'vhost = mine'
-    run "$lilyq" $command --fail-on error
+    run "$lilyq" $command --fail-on error --ignore LQ001
     like "$status $err" "^0 .*not checked: the settings for 'live', 'test';" \
         "$command names the environments that differ in more than the connection"
     run "$lilyq" $command --fail-on error --env live
