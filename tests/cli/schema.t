@@ -102,6 +102,11 @@ exits 0 'all permissions of the test data are valid'
 is "$out" "$(find "$root/tests/data/plan" -name input.ini | wc -l) plans" \
     'those of every plan'
 
+"$lilyq" permissions -q --role migrator "$root/tests/data/plan/documented/input.ini" >migrator.json
+run "$root/tests/lib/check_plans" "$lilyq" \
+    "$root/man/schema/lilyq-permissions.schema.json" migrator.json
+exits 0 'and so are those of a migrator'
+
 permissions=$root/tests/data/plan/documented/permissions.json
 refuses 'permissions are' permissions "$permissions" <<'END'
 .extra = 1|an unknown member

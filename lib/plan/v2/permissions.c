@@ -424,7 +424,7 @@ static struct lq_pattern with_replays(struct lq_pattern pattern,
 static struct lq_pattern with_key_check(const struct lq_array *names,
                                         struct lq_arena *arena)
 {
-    static const char alternative[] = "|^lilyq\\.lock\\.keys\\.";
+    static const char alternative[] = "|^(lilyq\\.lock\\.keys\\.[0-9.]+)\\z";
     struct lq_pattern pattern = write_pattern(names, LQ_PATTERN_PLAIN, arena);
 
     if (pattern.length + strlen(alternative) > LQ_PATTERN_MAX_LENGTH) {

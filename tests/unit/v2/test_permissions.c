@@ -3,7 +3,7 @@
 #include "../limit.h"
 #include "plan_fixture.h"
 
-#define KEY_CHECK "|^lilyq\\.lock\\.keys\\."
+#define KEY_CHECK "|^(lilyq\\.lock\\.keys\\.[0-9.]+)\\z"
 
 static void writes_a_pattern_for_each_permission(void **state)
 {

@@ -1,8 +1,8 @@
 # deployer: declares the topology
 rabbitmqctl set_permissions -p / lilyq-deployer \
-    '^(orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|2000|4000)ms))?|(dlx|retry)\.v2))?)\z|^lilyq\.lock\.keys\.' \
-    '^(orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|2000|4000)ms))?|dlx\.v2))?)\z|^lilyq\.lock\.keys\.' \
-    '^(orders(\.(created(\.retry\.v2\.(1000|2000|4000)ms)?|(dlx|retry)\.v2))?)\z|^lilyq\.lock\.keys\.'
+    '^(orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|2000|4000)ms))?|(dlx|retry)\.v2))?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^(orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|2000|4000)ms))?|dlx\.v2))?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^(orders(\.(created(\.retry\.v2\.(1000|2000|4000)ms)?|(dlx|retry)\.v2))?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z'
 
 # publisher: publishes to the main exchanges
 rabbitmqctl set_permissions -p / lilyq-publisher \

@@ -1,8 +1,8 @@
 # deployer: declares the topology
 rabbitmqctl set_permissions -p / lilyq-deployer \
-    '^(orders(\.((dlq|dlx)\.v2|retry\.v2(\.1000ms)?))?)\z|^lilyq\.lock\.keys\.' \
-    '^(legacy(\.(failed|orders(\.(dlq\.v2|retry\.v2\.1000ms))?|retry\.v2))?|orders(\.((dlq|dlx)\.v2|retry\.v2\.1000ms))?)\z|^lilyq\.lock\.keys\.' \
-    '^(orders(\.(dlx\.v2|retry\.v2(\.1000ms)?))?)\z|^lilyq\.lock\.keys\.'
+    '^(orders(\.((dlq|dlx)\.v2|retry\.v2(\.1000ms)?))?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^(legacy(\.(failed|orders(\.(dlq\.v2|retry\.v2\.1000ms))?|retry\.v2))?|orders(\.((dlq|dlx)\.v2|retry\.v2\.1000ms))?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^(orders(\.(dlx\.v2|retry\.v2(\.1000ms)?))?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z'
 
 # publisher: publishes to the main exchanges
 rabbitmqctl set_permissions -p / lilyq-publisher \

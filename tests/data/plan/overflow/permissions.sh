@@ -1,8 +1,8 @@
 # deployer: declares the topology
 rabbitmqctl set_permissions -p / lilyq-deployer \
-    '^([ab](\.dlq\.v2)?|x(\.dlx\.v2)?)\z|^lilyq\.lock\.keys\.' \
-    '^([ab](\.dlq\.v2)?|x\.dlx\.v2)\z|^lilyq\.lock\.keys\.' \
-    '^([ab]|x(\.dlx\.v2)?)\z|^lilyq\.lock\.keys\.'
+    '^([ab](\.dlq\.v2)?|x(\.dlx\.v2)?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^([ab](\.dlq\.v2)?|x\.dlx\.v2)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^([ab]|x(\.dlx\.v2)?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z'
 
 # publisher: publishes to the main exchanges
 rabbitmqctl set_permissions -p / lilyq-publisher \

@@ -1,8 +1,8 @@
 # deployer: declares the topology
 rabbitmqctl set_permissions -p / lilyq-deployer \
-    '^(audit(\.(dlq|dlx)\.v2)?)\z|^lilyq\.lock\.keys\.' \
-    '^(audit(\.(dlq|dlx)\.v2)?)\z|^lilyq\.lock\.keys\.' \
-    '^(audit(\.dlx\.v2)?)\z|^lilyq\.lock\.keys\.'
+    '^(audit(\.(dlq|dlx)\.v2)?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^(audit(\.(dlq|dlx)\.v2)?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^(audit(\.dlx\.v2)?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z'
 
 # publisher: publishes to the main exchanges
 rabbitmqctl set_permissions -p / lilyq-publisher \

@@ -1,8 +1,8 @@
 # deployer: declares the topology
 rabbitmqctl set_permissions -p / lilyq-deployer \
-    '^("quoted"(\.(dlx|retry)\.v2)?|- x(\.(dlx|retry)\.v2)?|1\. list(\.(dlq\.v2|retry\.v2\.1000ms))?|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\(\.(dlq\.v2|retry\.v2\.1000ms))?|end(\.(dlq\.v2|retry\.v2\.1000ms))?|style: "x" classDef: #y; end %%\{init\}%% \\G(\.(dlx|retry)\.v2)?)\z|^lilyq\.lock\.keys\.' \
-    '^("quoted"(\.dlx\.v2)?|- x(\.dlx\.v2)?|1\. list(\.(dlq\.v2|retry\.v2\.1000ms))?|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\(\.(dlq\.v2|retry\.v2\.1000ms))?|end(\.(dlq\.v2|retry\.v2\.1000ms))?|style: "x" classDef: #y; end %%\{init\}%% \\G(\.dlx\.v2)?)\z|^lilyq\.lock\.keys\.' \
-    '^("quoted"(\.(dlx|retry)\.v2)?|- x(\.(dlx|retry)\.v2)?|1\. list(\.retry\.v2\.1000ms)?|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\(\.retry\.v2\.1000ms)?|end(\.retry\.v2\.1000ms)?|style: "x" classDef: #y; end %%\{init\}%% \\G(\.(dlx|retry)\.v2)?)\z|^lilyq\.lock\.keys\.'
+    '^("quoted"(\.(dlx|retry)\.v2)?|- x(\.(dlx|retry)\.v2)?|1\. list(\.(dlq\.v2|retry\.v2\.1000ms))?|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\(\.(dlq\.v2|retry\.v2\.1000ms))?|end(\.(dlq\.v2|retry\.v2\.1000ms))?|style: "x" classDef: #y; end %%\{init\}%% \\G(\.(dlx|retry)\.v2)?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^("quoted"(\.dlx\.v2)?|- x(\.dlx\.v2)?|1\. list(\.(dlq\.v2|retry\.v2\.1000ms))?|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\(\.(dlq\.v2|retry\.v2\.1000ms))?|end(\.(dlq\.v2|retry\.v2\.1000ms))?|style: "x" classDef: #y; end %%\{init\}%% \\G(\.dlx\.v2)?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^("quoted"(\.(dlx|retry)\.v2)?|- x(\.(dlx|retry)\.v2)?|1\. list(\.retry\.v2\.1000ms)?|a"b\\n<c>&lt;&amp;#35;\|\{x\}`y`\\(\.retry\.v2\.1000ms)?|end(\.retry\.v2\.1000ms)?|style: "x" classDef: #y; end %%\{init\}%% \\G(\.(dlx|retry)\.v2)?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z'
 
 # publisher: publishes to the main exchanges
 rabbitmqctl set_permissions -p / lilyq-publisher \

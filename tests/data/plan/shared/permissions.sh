@@ -1,8 +1,8 @@
 # deployer: declares the topology
 rabbitmqctl set_permissions -p / lilyq-deployer \
-    '^(complaints(\.((dlq|dlx)\.v2|retry\.v2(\.(1000|1200|1600|2000|2400)ms)?))?|orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|1200|1600|2000|2400)ms))?|(dlx|retry)\.v2|paid(\.(dlq\.v2|retry\.v2\.(1000|1200|1600|2000|2400|3200|4000|4800|5000)ms))?))?)\z|^lilyq\.lock\.keys\.' \
-    '^(complaints(\.((dlq|dlx)\.v2|retry\.v2\.(1000|1200|1600|2000|2400)ms))?|orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|1200|1600|2000|2400)ms))?|dlx\.v2|paid(\.(dlq\.v2|retry\.v2\.(1000|1200|1600|2000|2400|3200|4000|4800|5000)ms))?))?)\z|^lilyq\.lock\.keys\.' \
-    '^(complaints(\.(dlx\.v2|retry\.v2(\.(1000|1200|1600|2000|2400)ms)?))?|orders(\.(created(\.retry\.v2\.(1000|1200|1600|2000|2400)ms)?|(dlx|retry)\.v2|paid(\.retry\.v2\.(1000|1200|1600|2000|2400|3200|4000|4800|5000)ms)?))?)\z|^lilyq\.lock\.keys\.'
+    '^(complaints(\.((dlq|dlx)\.v2|retry\.v2(\.(1000|1200|1600|2000|2400)ms)?))?|orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|1200|1600|2000|2400)ms))?|(dlx|retry)\.v2|paid(\.(dlq\.v2|retry\.v2\.(1000|1200|1600|2000|2400|3200|4000|4800|5000)ms))?))?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^(complaints(\.((dlq|dlx)\.v2|retry\.v2\.(1000|1200|1600|2000|2400)ms))?|orders(\.(created(\.(dlq\.v2|retry\.v2\.(1000|1200|1600|2000|2400)ms))?|dlx\.v2|paid(\.(dlq\.v2|retry\.v2\.(1000|1200|1600|2000|2400|3200|4000|4800|5000)ms))?))?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z' \
+    '^(complaints(\.(dlx\.v2|retry\.v2(\.(1000|1200|1600|2000|2400)ms)?))?|orders(\.(created(\.retry\.v2\.(1000|1200|1600|2000|2400)ms)?|(dlx|retry)\.v2|paid(\.retry\.v2\.(1000|1200|1600|2000|2400|3200|4000|4800|5000)ms)?))?)\z|^(lilyq\.lock\.keys\.[0-9.]+)\z'
 
 # publisher: publishes to the main exchanges
 rabbitmqctl set_permissions -p / lilyq-publisher \
