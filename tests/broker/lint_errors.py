@@ -349,6 +349,18 @@ def a_consumed_queue_keeps_its_dead_letters(test, way_out):
     team.run(*arguments)
 
 
+def a_consumed_queue_needs_no_copies_of_retries(test):
+    """The remedy of LQ003 takes those copies away."""
+    team = Team(test)
+    deploy_anyway(team, retrying())
+    test.vhost.channel.queue_declare("audit", durable=True)
+    test.vhost.channel.queue_bind("audit", "shop", "jobs")
+    test.vhost.connect().basic_consume("audit", lambda *_: None)
+    files = retrying()
+    files["queues"][1]["arguments"]["x-dead-letter-exchange"] = ""
+    team.run(*command_line("sync", write(team, files)), "--publishers-stopped")
+
+
 def a_forgotten_policy_is_accepted(test, kind):
     test.set_policy(".*", {"expires": 3600000})
     team = Team(test)
@@ -422,6 +434,7 @@ CASES = [
     (a_policy_keeps_at_least_once, "apply"),
     (a_policy_keeps_at_least_once, "sync", "at-most-once"),
     *((a_consumed_queue_keeps_its_dead_letters, way) for way in ("forget", "no consumer")),
+    (a_consumed_queue_needs_no_copies_of_retries,),
     *((a_forgotten_policy_is_accepted, kind) for kind in ("entries", "definitions")),
     (only_the_chosen_entries_count,),
     *((without_the_api, name) for name in (

@@ -82,6 +82,18 @@ pika 'channel.queue_bind("a", "hash", "9")'
 compare -o json d.json
 is "$(jq '[.findings[].advice | contains("delete every binding")] | [length, all]' -c <<<"$out")" \
     '[3,true]' 'diff advises the same, whether the new weight is bound or not'
+
+# A queue for the check of a replaced key would take its share of such an exchange's messages.
+new_vhost
+weights 1
+jq '.lilyq_owner = "shop"' d.json >hashed.json
+jq '.bindings[].source = "amq.fanout"' hashed.json >d.json
+on_broker apply hashed.json
+on_broker sync --yes d.json
+like "$status $err" "^4 .*cannot check .* of exchange 'hash'.*--publishers-stopped" \
+    "sync does not take the last bindings from a plugin's exchange"
+on_broker sync --yes --publishers-stopped d.json
+exits 0 'until its publishers have stopped'
 pika 'for queue, key in "a1", "a9", "b1":
     channel.queue_unbind(queue, "hash", key)'
 apply d.json "${managed[@]}"
