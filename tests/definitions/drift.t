@@ -82,6 +82,13 @@ pika 'channel.queue_bind("a", "hash", "9")'
 compare -o json d.json
 is "$(jq '[.findings[].advice | contains("delete every binding")] | [length, all]' -c <<<"$out")" \
     '[3,true]' 'diff advises the same, whether the new weight is bound or not'
+pika 'for queue, key in "a1", "a9", "b1":
+    channel.queue_unbind(queue, "hash", key)'
+apply d.json "${managed[@]}"
+is "$(pika 'for key in range(100):
+    channel.basic_publish("hash", str(key), "", mandatory=True)
+print([channel.queue_declare(name, passive=True).method.message_count > 0 for name in "ab"])')" \
+    '[True, True]' 'after which both queues get messages'
 
 # A queue for the check of a replaced key would take its share of such an exchange's messages.
 new_vhost
@@ -94,13 +101,6 @@ like "$status $err" "^4 .*cannot check .* of exchange 'hash'.*--publishers-stopp
     "sync does not take the last bindings from a plugin's exchange"
 on_broker sync --yes --publishers-stopped d.json
 exits 0 'until its publishers have stopped'
-pika 'for queue, key in "a1", "a9", "b1":
-    channel.queue_unbind(queue, "hash", key)'
-apply d.json "${managed[@]}"
-is "$(pika 'for key in range(100):
-    channel.basic_publish("hash", str(key), "", mandatory=True)
-print([channel.queue_declare(name, passive=True).method.message_count > 0 for name in "ab"])')" \
-    '[True, True]' 'after which both queues get messages'
 
 is_linked() {
     api GET "bindings/$upstream" |

@@ -27,9 +27,9 @@ def entry(name="jobs", limit=1000, dlq_limit=1000, **keys):
         f"{key} = {value}\n" for key, value in keys.items())
 
 
-def publish(channel, number, exchange="shop", key="jobs"):
+def publish(channel, number, exchange="shop", key="jobs", **headers):
     """Publish one message with an event id, and wait for its confirm."""
-    headers = {"x-lily-event-id": f"5ac1e9a0-0000-4000-8000-{number:012}"}
+    headers["x-lily-event-id"] = f"5ac1e9a0-0000-4000-8000-{number:012}"
     properties = pika.BasicProperties(delivery_mode=2, headers=headers)
     channel.basic_publish(exchange, key, str(number), properties, mandatory=True)
 

@@ -121,7 +121,7 @@ def saved_steps_leave_former_buckets(test, consumed):
 
 
 @contextlib.contextmanager
-def publishing(test, source, key):
+def publishing(test, source, key, **headers):
     """Publish until the end of a block, which begins with the first message."""
     channel, sent, done = test.vhost.connect(), [], threading.Event()
 
@@ -129,7 +129,7 @@ def publishing(test, source, key):
         for number in itertools.count():
             if done.wait(0.1):
                 return
-            publish(channel, number, source, key)
+            publish(channel, number, source, key, **headers)
             sent.append(number)
 
     thread = threading.Thread(target=loop, daemon=True)
@@ -260,6 +260,30 @@ def holds_back_each_binding_that_takes_a_pattern_over(test):
     deploy(test, after, "--publishers-stopped")
 
 
+def adds_an_audit_queue_beside_a_replaced_key(test):
+    deploy(test, subscribed("a.made"))
+    after = definitions(queue("jobs"), queue("audit"), bindings=[
+        binding("shop", "jobs", "a.paid"), binding("shop", "audit", "a.#")])
+    with publishing(test, "shop", "a.made") as sent:
+        assert "run 'lilyq migrate'" in words(deploy(test, after, status=4).stderr)
+        lilyq(test, after, "migrate")
+    deploy(test, after)
+    assert take(test, "jobs") == sent
+
+
+def widens_a_binding_of_headers_behind_an_exchange(test):
+    def wanting(**headers):
+        return definitions(queue("jobs"), bindings=[
+            {**binding("shop", "amq.headers", "#"), "destination_type": "exchange"},
+            {**binding("amq.headers", "jobs", ""), "arguments": {"x-match": "all", **headers}}])
+
+    deploy(test, wanting(paid=True, region="eu"))
+    with publishing(test, "shop", "a", paid=True, region="eu") as sent:
+        deploy(test, wanting(paid=False), status=4)
+        deploy(test, wanting(paid=True))
+    assert take(test, "jobs") == sent
+
+
 def events(name, kind=None):
     """Return a file that binds a queue to 'events', and defines that exchange if it has a kind."""
     return definitions(queue(name), bindings=[binding("events", name, "paid")],
@@ -316,6 +340,8 @@ CASES = [
     (says_that_a_preview_makes_no_check,),
     (checks_a_key_without_side_effects_of_a_policy,),
     (holds_back_each_binding_that_takes_a_pattern_over,),
+    (adds_an_audit_queue_beside_a_replaced_key,),
+    (widens_a_binding_of_headers_behind_an_exchange,),
     *((leaves_former_buckets_to_the_next_sync, edit, "shop") for edit in DELAYS),
     (leaves_former_buckets_to_the_next_sync, "definitions", "shop", "--whole-file"),
     (leaves_former_buckets_to_the_next_sync, "quorum", None),

@@ -1,5 +1,6 @@
 #include "change/loss/former_keys.h"
 
+#include "compare/findings/unplanned.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/model/names.h"
@@ -14,43 +15,13 @@
 /* Room for the name of an exchange or queue, or for a routing key. */
 #define NAME_SIZE (UINT8_MAX + 1)
 
-/*
- * Whether a new binding gives all keys of `former` to another destination. Adds
- * the patterns that take some of them to `moved`. A wider pattern, such as that
- * of an audit queue, takes nothing over.
- */
-static bool moves(const struct lq_array *added,
-                  const struct lq_live_binding *former,
-                  struct lq_former_keys *keys)
-{
-    const struct lq_routing_key old =
-        lq_binding_keys(keys->before->router, former);
-
-    for (size_t i = 0; i < added->count; ++i) {
-        const struct lq_live_binding *const at = lq_array_pointer(added, i);
-        const struct lq_live_queue *const queue =
-            at->to_exchange ? NULL
-                            : lq_live_queue(keys->after->live, at->destination);
-
-        if (!lq_str_equal(at->source, former->source) ||
-            lq_str_equal(queue ? lq_present_name(queue) : at->destination,
-                         former->destination)) {
-            continue;
-        }
-        const struct lq_routing_key next =
-            lq_binding_keys(keys->after->router, at);
-
-        if (lq_str_equal(next.text, old.text) &&
-            lq_live_arguments_equal(&at->arguments, &former->arguments)) {
-            return true;
-        }
-        if (old.is_pattern && !lq_key_is_any(next) &&
-            lq_topic_match(old.text, next) == LQ_MATCH_YES) {
-            lq_array_add(&keys->moved, &next.text, keys->after->arena);
-        }
-    }
-    return false;
-}
+/* One call of lq_former_keys_find(). */
+struct key_search {
+    const struct lq_vhost_change *change;
+    struct lq_map new_names; /* of lq_live_new_names() */
+    struct lq_array added;   /* const struct lq_live_binding *: the new ones */
+    struct lq_former_keys keys;
+};
 
 /*
  * Whether a further binding to an exchange only gets copies. An exchange of a
@@ -86,12 +57,81 @@ static struct lq_array list_queues(const struct lq_queue_graph *graph,
     return names;
 }
 
+/* Whether a new binding gives all keys of `former` to a queue that lacks them.
+ */
+static bool moves(const struct key_search *search,
+                  const struct lq_live_binding *former)
+{
+    const struct lq_former_keys *const keys = &search->keys;
+    const struct lq_routing_key old =
+        lq_binding_keys(keys->before->router, former);
+
+    for (size_t i = 0; i < search->added.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_array_pointer(&search->added, i);
+        const struct lq_live_queue *const queue =
+            lq_live_queue(keys->after->live, at->destination);
+
+        if (at->to_exchange || !queue ||
+            !lq_str_equal(at->source, former->source) ||
+            !lq_str_equal(lq_binding_keys(keys->after->router, at).text,
+                          old.text) ||
+            !lq_live_arguments_equal(&at->arguments, &former->arguments)) {
+            continue;
+        }
+        const struct lq_routing was =
+            lq_router_route_fully(keys->before->router, former->source, old);
+
+        if (!lq_str_equal(lq_present_name(queue), former->destination) &&
+            lq_routing_reaches(was, lq_present_name(queue)) != LQ_MATCH_YES) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds the queues whose new bindings overlap `former` to the takers of `out`.
+ */
+static void add_takers(const struct key_search *search,
+                       const struct lq_live_binding *former,
+                       struct lq_rekeyed_queue *out)
+{
+    const struct lq_queue_graph *const after = search->keys.after;
+    const struct lq_binding left = {
+        .source = former->source,
+        .destination =
+            former->to_exchange ? former->destination : out->new_name,
+        .routing_key =
+            lq_binding_keys(search->keys.before->router, former).text};
+
+    for (size_t i = 0; i < search->added.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_array_pointer(&search->added, i);
+
+        if (!lq_str_equal(at->source, former->source) ||
+            !lq_live_arguments_equal(&at->arguments, &former->arguments) ||
+            !lq_pattern_takes_over(search->change->plan, &left,
+                                   lq_binding_keys(after->router, at).text)) {
+            continue;
+        }
+        const struct lq_array names = list_queues(after, at);
+
+        for (size_t k = 0; k < names.count; ++k) {
+            const struct lq_live_queue *const taker =
+                lq_live_queue(after->live, lq_array_pointer(&names, k));
+
+            if (taker) {
+                lq_array_add(&out->takers, &taker, after->arena);
+            }
+        }
+    }
+}
+
 /* A queue's name after the run; NULL if it ends, or no publisher feeds it. */
-static const char *name_in_service(const struct lq_vhost_change *change,
-                                   const struct lq_former_keys *keys,
-                                   const struct lq_map *new_names,
+static const char *name_in_service(const struct key_search *search,
                                    const char *name)
 {
+    const struct lq_vhost_change *const change = search->change;
     const struct lq_waiting *const waiting = lq_waiting_in(change, name);
 
     if (!waiting || waiting->way == LQ_STAY_RETIRED) {
@@ -101,26 +141,24 @@ static const char *name_in_service(const struct lq_vhost_change *change,
     if (original) {
         name = original;
     }
-    if (lq_map_get(new_names, name)) {
-        name = lq_map_get(new_names, name);
+    if (lq_map_get(&search->new_names, name)) {
+        name = lq_map_get(&search->new_names, name);
     }
     const bool is_main = lq_str_equal(lq_name_entry(name, change->arena), name);
-    return is_main && !lq_is_worker_queue(keys->after->live, name) ? name
-                                                                   : NULL;
+    return is_main && !lq_is_worker_queue(search->keys.after->live, name)
+               ? name
+               : NULL;
 }
 
 /* Adds a replaced binding, if a queue may lose messages with it. */
-static void add_binding(const struct lq_vhost_change *change,
-                        const struct lq_map *new_names,
-                        const struct lq_live_binding *binding,
-                        struct lq_former_keys *keys)
+static void add_binding(struct key_search *search,
+                        const struct lq_live_binding *binding)
 {
-    struct lq_arena *const arena = change->arena;
+    struct lq_former_keys *const keys = &search->keys;
+    struct lq_arena *const arena = search->change->arena;
     const struct lq_array names = list_queues(keys->before, binding);
     const struct lq_routing_key key =
         lq_binding_keys(keys->before->router, binding);
-    const struct lq_routing will =
-        lq_router_route_fully(keys->after->router, binding->source, key);
     const struct lq_binding *const planned =
         lq_planned_binding_of(binding, arena);
     bool may_lose = false;
@@ -130,17 +168,31 @@ static void add_binding(const struct lq_vhost_change *change,
     }
     for (size_t i = 0; i < names.count; ++i) {
         const char *const name = lq_array_pointer(&names, i);
-        const struct lq_rekeyed_queue queue = {
-            name, name_in_service(change, keys, new_names, name), binding};
+        const struct lq_rekeyed_queue queue = {name,
+                                               name_in_service(search, name),
+                                               binding,
+                                               {.item_size = sizeof(void *)},
+                                               keys->first};
+        const struct lq_routing will =
+            lq_router_route_fully(keys->after->router, binding->source, key);
 
-        if (queue.new_name &&
-            lq_routing_reaches(will, queue.new_name) != LQ_MATCH_YES) {
-            const struct lq_rekeyed_queue *const kept = lq_map_keep(
-                &keys->queues, name, lq_clone(arena, &queue, sizeof(queue)));
-
-            keys->first = keys->first ? keys->first : kept;
-            may_lose = true;
+        if (!queue.new_name ||
+            lq_routing_reaches(will, queue.new_name) == LQ_MATCH_YES) {
+            continue;
         }
+        struct lq_rekeyed_queue *const fresh =
+            lq_clone(arena, &queue, sizeof(queue));
+        struct lq_rekeyed_queue *const kept =
+            lq_map_keep(&keys->queues, name, fresh);
+
+        if (!fresh || !kept) {
+            return;
+        }
+        if (kept == fresh) {
+            keys->first = fresh;
+        }
+        add_takers(search, binding, kept);
+        may_lose = true;
     }
     if (may_lose) {
         lq_array_add(&keys->bindings, planned, arena);
@@ -183,42 +235,68 @@ static struct lq_line_set list_marks(const struct lq_vhost_change *change,
     return marks;
 }
 
+/*
+ * The set of the destinations that gain a binding, by their names before the
+ * run. A queue also gains one that leads to it through an exchange.
+ */
+static struct lq_map find_gainers(const struct key_search *search)
+{
+    const struct lq_queue_graph *const after = search->keys.after;
+    struct lq_map gainers = {.arena = after->arena};
+
+    for (size_t i = 0; i < search->added.count; ++i) {
+        const struct lq_live_binding *const at =
+            lq_array_pointer(&search->added, i);
+        const struct lq_array names = list_queues(after, at);
+
+        if (at->to_exchange) {
+            lq_map_keep(&gainers, at->destination, at);
+        }
+        for (size_t k = 0; k < names.count; ++k) {
+            const char *const name = lq_array_pointer(&names, k);
+            const struct lq_live_queue *const queue =
+                lq_live_queue(after->live, name);
+
+            lq_map_keep(&gainers, queue ? lq_present_name(queue) : name, at);
+        }
+    }
+    return gainers;
+}
+
 struct lq_former_keys lq_former_keys_find(const struct lq_vhost_change *change,
                                           const struct lq_topology *earlier)
 {
     struct lq_arena *const arena = change->arena;
     const struct lq_queue_graph *const states = change->states.items;
-    struct lq_former_keys keys = {.before = states,
-                                  .after = &states[change->states.count - 1],
-                                  .bindings.item_size =
-                                      sizeof(struct lq_binding),
-                                  .moved.item_size = sizeof(const char *),
-                                  .queues.arena = arena};
-    const struct lq_live *const before = keys.before->live;
-    const struct lq_live *const after = keys.after->live;
-    const struct lq_map new_names = lq_live_new_names(after, arena);
-    const struct lq_line_set had = list_bindings(before, &new_names);
-    const struct lq_line_set stays = list_bindings(after, &new_names);
+    const struct lq_queue_graph *const last = &states[change->states.count - 1];
+    const struct lq_live *const before = states->live;
+    const struct lq_live *const after = last->live;
+    struct key_search search = {
+        .change = change,
+        .new_names = lq_live_new_names(after, arena),
+        .added.item_size = sizeof(void *),
+        .keys = {.before = states,
+                 .after = last,
+                 .bindings.item_size = sizeof(struct lq_binding),
+                 .queues.arena = arena}};
+    const struct lq_map *const new_names = &search.new_names;
+    const struct lq_line_set had = list_bindings(before, new_names);
+    const struct lq_line_set stays = list_bindings(after, new_names);
     const struct lq_line_set marks =
-        list_marks(change, earlier, before, &new_names);
-    struct lq_array added = {.item_size = sizeof(void *)};
-    struct lq_map gainers = {.arena =
-                                 arena}; /* by their names before the run */
+        list_marks(change, earlier, before, new_names);
 
     for (size_t i = 0; i < after->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(after, i);
-        const struct lq_live_queue *const queue =
-            at->to_exchange ? NULL : lq_live_queue(after, at->destination);
 
-        if (!lq_line_set_has(&had, lq_renamed_binding_line(at, &new_names))) {
-            lq_map_keep(&gainers,
-                        queue ? lq_present_name(queue) : at->destination, at);
-            lq_array_add(&added, &at, arena);
+        if (!lq_line_set_has(&had, lq_renamed_binding_line(at, new_names))) {
+            lq_array_add(&search.added, &at, arena);
         }
     }
+    const struct lq_map gainers = find_gainers(&search);
+
     for (size_t i = 0; i < before->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(before, i);
-        const char *const line = lq_renamed_binding_line(at, &new_names);
+        const char *const line = lq_renamed_binding_line(at, new_names);
 
         if (lq_line_set_has(&stays, line) || !*at->source ||
             lq_name_is_road(at->source)) {
@@ -228,16 +306,16 @@ struct lq_former_keys lq_former_keys_find(const struct lq_vhost_change *change,
             lq_map_get(&gainers, at->destination) ||
             lq_line_set_has(&marks, lq_replaced_line(line, arena));
 
-        if (!is_replaced || moves(&added, at, &keys)) {
+        if (!is_replaced || moves(&search, at)) {
             continue;
         }
         if (can_be_checked(before, at->source)) {
-            add_binding(change, &new_names, at, &keys);
+            add_binding(&search, at);
         } else if (!lq_live_is_source(after, at->source)) {
-            keys.unchecked = at;
+            search.keys.unchecked = at;
         }
     }
-    return keys;
+    return search.keys;
 }
 
 /* Whether a message has the header that an argument of a binding asks for. */
@@ -254,6 +332,10 @@ static bool has_header(const struct lq_message *message,
         return field.type == LQ_FIELD_LONG_STRING &&
                lq_bytes_equal(lq_field_text(&field),
                               lq_bytes_of(argument->text));
+    }
+    if (argument->type == LQ_LIVE_BOOL) {
+        return field.type == LQ_FIELD_BOOL &&
+               (field.value.at[0] != 0) == argument->number;
     }
     return argument->type == LQ_LIVE_INTEGER &&
            lq_field_integer(&field, &number) && number == argument->number;
@@ -281,25 +363,66 @@ static bool matches_headers(const struct lq_live_binding *binding,
     return lq_has_prefix(mode, "any") ? equal > 0 : equal == compared;
 }
 
-/* Whether a headers exchange is known to give a message to a queue. */
-static bool gets_by_headers(const struct lq_live *live, const char *queue,
-                            const char *exchange,
-                            const struct lq_message *message)
+/* Whether the last route of a graph has passed a headers exchange. */
+static bool passes_headers_exchange(const struct lq_queue_graph *graph,
+                                    const char *name)
 {
-    const struct lq_live_exchange *const source =
-        lq_live_exchange(live, exchange);
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(graph->live, name);
 
-    if (!source || !lq_str_equal_or_null(lq_routing_type(source), "headers")) {
+    if (!exchange ||
+        !lq_str_equal_or_null(lq_routing_type(exchange), "headers")) {
         return false;
     }
-    for (const struct lq_live_binding *at = lq_live_bindings_to(live, queue);
-         at; at = at->next) {
-        if (lq_str_equal(at->source, exchange) &&
-            matches_headers(at, message)) {
+    for (size_t i = 0; lq_router_passed(graph->router, i); ++i) {
+        if (lq_str_equal(lq_router_passed(graph->router, i), name)) {
             return true;
         }
     }
     return false;
+}
+
+/* A message, and where it goes before and after the run. */
+struct routed_message {
+    const struct lq_message *message;
+    struct lq_routing was;
+    struct lq_routing will; /* the last route of the state after the run */
+};
+
+/* Whether a message is known to reach a queue after the run. */
+static bool will_reach(const struct lq_queue_graph *after,
+                       const struct routed_message *routed, const char *queue)
+{
+    if (lq_routing_reaches(routed->will, queue) == LQ_MATCH_YES) {
+        return true;
+    }
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(after->live, queue);
+         at; at = at->next) {
+        if (passes_headers_exchange(after, at->source) &&
+            matches_headers(at, routed->message)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a queue loses a message that no other queue takes over from it. */
+static bool loses(const struct lq_queue_graph *after,
+                  const struct routed_message *routed,
+                  const struct lq_rekeyed_queue *queue)
+{
+    for (size_t i = 0; i < queue->takers.count; ++i) {
+        const struct lq_live_queue *const taker =
+            lq_array_pointer(&queue->takers, i);
+
+        if (lq_routing_reaches(routed->was, lq_present_name(taker)) ==
+                LQ_MATCH_NO &&
+            will_reach(after, routed, taker->name)) {
+            return false;
+        }
+    }
+    return !will_reach(after, routed, queue->new_name);
 }
 
 /* Returns `out`, which gets a name or key of a message as a string. */
@@ -356,28 +479,20 @@ lq_former_keys_judge(const struct lq_former_keys *keys,
     if (is_dead_letter(keys->before, message, exchange)) {
         return NULL;
     }
-    for (size_t i = 0; i < keys->moved.count; ++i) {
-        if (lq_topic_match(lq_array_pointer(&keys->moved, i), key) ==
-            LQ_MATCH_YES) {
-            return NULL;
+    const struct routed_message routed = {
+        message, lq_router_route_fully(keys->before->router, exchange, key),
+        lq_router_route_fully(keys->after->router, exchange, key)};
+    /* such a message has come by a further key, in its header CC or BCC */
+    const bool has_other_key = !matches_own_key(keys, key);
+
+    for (const struct lq_rekeyed_queue *at = keys->first; at; at = at->next) {
+        const bool has_got =
+            has_other_key ||
+            lq_routing_reaches(routed.was, at->name) != LQ_MATCH_NO;
+
+        if (has_got && loses(keys->after, &routed, at)) {
+            return at;
         }
     }
-    const struct lq_routing was =
-        lq_router_route_fully(keys->before->router, exchange, key);
-    const struct lq_routing will =
-        lq_router_route_fully(keys->after->router, exchange, key);
-
-    for (size_t i = 0; i < was.count; ++i) {
-        const struct lq_rekeyed_queue *const queue =
-            lq_map_get(&keys->queues, was.items[i].queue->name);
-
-        if (queue &&
-            lq_routing_reaches(will, queue->new_name) != LQ_MATCH_YES &&
-            !gets_by_headers(keys->after->live, queue->new_name, exchange,
-                             message)) {
-            return queue;
-        }
-    }
-    /* otherwise it has come by a further key, in its header CC or BCC */
-    return matches_own_key(keys, key) ? NULL : keys->first;
+    return NULL;
 }

@@ -14,20 +14,21 @@ struct lq_rekeyed_queue {
     const char *new_name; /* after the run */
     /* The first such binding. It may lead to an exchange before the queue. */
     const struct lq_live_binding *binding;
+    /* const struct lq_live_queue * of the state after the run: those with a new
+       binding that takes some keys of its replaced bindings over */
+    struct lq_array takers;
+    const struct lq_rekeyed_queue *next;
 };
 
 struct lq_former_keys {
     const struct lq_queue_graph *before;
     const struct lq_queue_graph *after;
     struct lq_array bindings; /* struct lq_binding: those to check */
-    /* const char *: new patterns with which other queues take over a part of
-       the keys of these bindings */
-    struct lq_array moved;
     /* The replaced, last binding of a plugin's exchange: it cannot be checked.
      */
     const struct lq_live_binding *unchecked;
     struct lq_map queues; /* struct lq_rekeyed_queue, by `name` */
-    const struct lq_rekeyed_queue *first; /* of those; or NULL */
+    const struct lq_rekeyed_queue *first; /* a list of those; or NULL */
 };
 
 /*

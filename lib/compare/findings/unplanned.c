@@ -351,6 +351,12 @@ struct lq_new_routes lq_new_routes(const struct lq_topology *plan,
     return routes;
 }
 
+/* Whether a topic pattern matches every key that another one matches. */
+static bool covers(const char *pattern, const char *other)
+{
+    return lq_topic_match(pattern, lq_topic_keys(other)) == LQ_MATCH_YES;
+}
+
 /*
  * Whether a plan binds the queue of `former` with all its keys, or all those of
  * `pattern`. That is NULL for a fanout exchange, where any binding will do.
@@ -365,12 +371,52 @@ static bool keeps_keys(const struct lq_topology *plan,
             !lq_str_equal(at->destination, former->destination)) {
             continue;
         }
-        if (!pattern ||
-            lq_topic_match(at->routing_key, lq_topic_keys(pattern)) ==
-                LQ_MATCH_YES ||
-            lq_topic_match(at->routing_key,
-                           lq_topic_keys(former->routing_key)) ==
-                LQ_MATCH_YES) {
+        if (!pattern || covers(at->routing_key, pattern) ||
+            covers(at->routing_key, former->routing_key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool lq_pattern_takes_over(const struct lq_topology *plan,
+                           const struct lq_binding *former, const char *pattern)
+{
+    if (lq_topic_match(pattern, lq_topic_keys(former->routing_key)) ==
+        LQ_MATCH_NO) {
+        return false;
+    }
+    if (covers(former->routing_key, pattern) ||
+        !covers(pattern, former->routing_key)) {
+        return true;
+    }
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
+
+        if (!lq_str_equal(at->destination, former->destination)) {
+            continue;
+        }
+        if (lq_key_is_any(lq_topic_keys(pattern))) {
+            return false;
+        }
+        if (lq_str_equal(at->source, former->source) &&
+            covers(pattern, at->routing_key)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Whether the queue of a new topic binding gets the keys of `former` already.
+ */
+static bool has_keys(const struct lq_live *live, const struct lq_binding *added,
+                     const struct lq_binding *former)
+{
+    for (const struct lq_live_binding *at =
+             lq_live_bindings_to(live, added->destination);
+         at; at = at->next) {
+        if (lq_str_equal(at->source, former->source) &&
+            covers(at->routing_key, former->routing_key)) {
             return true;
         }
     }
@@ -390,7 +436,7 @@ struct lq_array lq_routes_taking(const struct lq_new_routes *routes,
     const bool is_topic = lq_str_equal_or_null(type, "topic");
     struct lq_array taking = {.item_size = sizeof(void *)};
 
-    if (same) {
+    if (same && !(is_topic && has_keys(routes->live, same, former))) {
         lq_array_add(&taking, &same, arena);
     }
     if (!is_topic && (!lq_str_equal_or_null(type, "fanout") ||
@@ -404,10 +450,10 @@ struct lq_array lq_routes_taking(const struct lq_new_routes *routes,
             lq_str_equal(at->destination, former->destination)) {
             continue;
         }
-        if (!is_topic || (lq_topic_match(at->routing_key,
-                                         lq_topic_keys(former->routing_key)) !=
-                              LQ_MATCH_NO &&
-                          !keeps_keys(routes->plan, former, at->routing_key))) {
+        if (!is_topic ||
+            (lq_pattern_takes_over(routes->plan, former, at->routing_key) &&
+             !has_keys(routes->live, at, former) &&
+             !keeps_keys(routes->plan, former, at->routing_key))) {
             lq_array_add(&taking, &at, arena);
         }
     }

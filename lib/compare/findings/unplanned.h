@@ -48,9 +48,19 @@ struct lq_new_routes lq_new_routes(const struct lq_topology *plan,
                                    const struct lq_live *live);
 
 /*
+ * Whether another queue's new topic pattern takes keys over from a binding that
+ * has left the plan. They need only overlap. But a wider pattern is only a
+ * further subscription, such as that of an audit queue, if it also matches a
+ * key that the plan gives the former queue.
+ */
+bool lq_pattern_takes_over(const struct lq_topology *plan,
+                           const struct lq_binding *former,
+                           const char *pattern);
+
+/*
  * Lists each const struct lq_binding * of `routes` that takes keys over from a
- * binding which has left the plan. The two need only overlap, unless the plan
- * still gives the former queue those keys.
+ * binding which has left the plan. None does whose queue gets these keys
+ * already, or whose keys the plan still gives the former queue.
  */
 struct lq_array lq_routes_taking(const struct lq_new_routes *routes,
                                  const struct lq_binding *former);

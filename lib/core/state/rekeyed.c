@@ -84,6 +84,19 @@ static struct lq_line_set with_new_names(const struct lq_line_set *deployed,
     return lines;
 }
 
+/* Adds the destinations that a plan binds to an exchange to a set. */
+static void add_destinations(const struct lq_topology *plan,
+                             const char *exchange, struct lq_map *set)
+{
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
+
+        if (lq_str_equal(at->source, exchange)) {
+            lq_map_keep(set, at->destination, at);
+        }
+    }
+}
+
 void lq_add_replaced_lines(const struct lq_topology *plan,
                            const struct lq_live *live,
                            const struct lq_line_set *deployed,
@@ -108,6 +121,9 @@ void lq_add_replaced_lines(const struct lq_topology *plan,
         if (!lq_line_set_has(&earlier, line) ||
             lq_line_set_has(&earlier, lq_replaced_line(line, arena))) {
             lq_map_keep(&gainers, at->destination, at);
+            if (at->to_exchange) {
+                add_destinations(plan, at->destination, &gainers);
+            }
         }
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {

@@ -16,10 +16,11 @@
 struct row {
     const char *rule;
     struct scene scene;
-    const char *steps;   /* after those that bind what the files have */
-    size_t checked;      /* bindings */
-    const char *lost;    /* a key whose messages would be lost; or NULL */
-    const char *arrives; /* a key that the check gets in vain; or NULL */
+    const char *steps;    /* after those that bind what the files have */
+    size_t checked;       /* bindings */
+    const char *lost;     /* a key whose messages would be lost; or NULL */
+    const char *arrives;  /* a key that the check gets in vain; or NULL */
+    const char *exchange; /* of these messages; NULL: amq.topic */
 };
 
 #define UNBIND(key) "-binding amq.topic queue a " key
@@ -82,6 +83,42 @@ static struct row rows[] = {
      .scene = {.files = QUEUES ON("a", "new") ON("b", "old"),
                QUEUES ON("a", "old") ON("b", "old")},
      UNBIND("old"), 1, .lost = "old"},
+    {"nor does a wider pattern that matches the new key too",
+     .scene = {.files = QUEUES ON("a", "o.new") ON("b", "o.#"),
+               QUEUES ON("a", "o.old")},
+     UNBIND("o.old"), 1, .lost = "o.old"},
+    {"a wider pattern that does not match it takes the key over",
+     .scene = {.files = QUEUES ON("a", "new") ON("b", "o.#"),
+               QUEUES ON("a", "o.*")},
+     UNBIND("o.*"), 1, .arrives = "o.old"},
+    {"a queue that had the messages takes no key over",
+     .scene = {.files = QUEUES ON("a", "new") ON("b", "o.old"),
+               QUEUES ON("a", "o.old") ON("b", "o.*")},
+     UNBIND("o.old"), 1, .lost = "o.old"},
+    {"a pattern that moves from one queue excuses no other",
+     .scene = {.files = QUEUES ", queue c" ON("a", "new") ON("b", "o.us.#")
+                   ON("c", "o.eu.#"),
+               QUEUES
+               ", queue c, binding amq.direct queue a o.us.old" ON("c", "o.#")},
+     "-binding amq.direct queue a o.us.old, -binding amq.topic queue c o.#", 2,
+     .lost = "o.us.old", .exchange = "amq.direct"},
+    {"the same key to an exchange moves only what reaches a queue",
+     .scene = {.files = "queue a, binding amq.topic exchange amq.direct o.*, "
+                        "binding amq.direct queue a o.new",
+               "queue a" ON("a", "o.*")},
+     UNBIND("o.*"), 1, .lost = "o.old", .arrives = "o.new"},
+    {"a queue gains its new key through an exchange",
+     .scene = {.files = "queue a, binding amq.topic exchange amq.fanout new, "
+                        "binding amq.fanout queue a k",
+               "queue a, binding amq.fanout queue a k" ON("a", "old")},
+     UNBIND("old"), 1, .lost = "old"},
+    {"and an earlier run without the list has bound that",
+     .scene = {.files = "queue a, binding amq.topic exchange amq.fanout new, "
+                        "binding amq.fanout queue a k",
+               "queue a, binding amq.topic exchange amq.fanout new, binding "
+               "amq.fanout queue a k" ON("a", "old"),
+               "queue a, binding amq.fanout queue a k" LISTED("old")},
+     UNBIND("old"), 1, .lost = "old"},
     {"a binding between exchanges is narrowed",
      .scene =
          {.files =
@@ -94,14 +131,17 @@ static struct row rows[] = {
      .arrives = "log.debug"},
     {"a message with another key has come by its header CC",
      .scene = {.files = QUEUES ON("a", "new"), QUEUES ON("a", "old")},
-     UNBIND("old"), 1, .lost = "other"},
+     UNBIND("old"), 1, .lost = "other", .arrives = "new"},
 };
 
 static const struct lq_rekeyed_queue *
-judge_key(const struct lq_former_keys *keys, const char *key)
+judge_key(const struct lq_former_keys *keys, const struct row *row,
+          const char *key)
 {
+    const char *const exchange = row->exchange ? row->exchange : "amq.topic";
+
     return lq_former_keys_judge(
-        keys, &(struct lq_message){lq_bytes_of("amq.topic"), lq_bytes_of(key),
+        keys, &(struct lq_message){lq_bytes_of(exchange), lq_bytes_of(key),
                                    .properties = {(const uint8_t *)"\0", 2}});
 }
 
@@ -126,13 +166,13 @@ static void check(const struct row *row, struct fixture *fixture)
     assert_int_equal(keys.bindings.count, row->checked);
     if (row->lost) {
         const struct lq_rekeyed_queue *const queue =
-            judge_key(&keys, row->lost);
+            judge_key(&keys, row, row->lost);
 
         assert_non_null(queue);
         assert_string_equal(queue->name, "a");
     }
     if (row->arrives) {
-        assert_null(judge_key(&keys, row->arrives));
+        assert_null(judge_key(&keys, row, row->arrives));
     }
 }
 
