@@ -101,6 +101,12 @@ like "$status $err" "^4 .*cannot check .* of exchange 'hash'.*--publishers-stopp
     "sync does not take the last bindings from a plugin's exchange"
 on_broker sync --yes --publishers-stopped d.json
 exits 0 'until its publishers have stopped'
+jq '.bindings += [{source: "amq.topic", destination: "a", routing_key: "k"}]' hashed.json >d.json
+on_broker sync --yes --publishers-stopped d.json
+jq '.bindings[-1] += {destination: "hash", destination_type: "exchange"}
+    | .bindings += [{source: "amq.direct", destination: "a", routing_key: "new"}]' d.json >shared.json
+on_broker sync --yes shared.json
+unlike "$status $err" '^[^0]|former key' 'a key that moves to such an exchange needs no check'
 
 is_linked() {
     api GET "bindings/$upstream" |

@@ -271,6 +271,21 @@ def adds_an_audit_queue_beside_a_replaced_key(test):
     assert take(test, "jobs") == sent
 
 
+def refuses_a_wider_pattern_that_may_take_a_key_over(test, first):
+    def files(jobs, audit):
+        return definitions(queue("jobs"), queue("audit"), bindings=[
+            binding("shop", "jobs", jobs), binding("shop", "audit", audit)])
+
+    deploy(test, files("a.made", "c"))
+    with publishing(test, "shop", "a.made") as sent:
+        assert "one after the other" in words(deploy(test, files("b", "a.*"), status=4).stderr)
+        if first == "audit":
+            deploy(test, files("a.made", "a.*"))
+        lilyq(test, files("b", "a.*" if first == "audit" else "c"), "migrate")
+    deploy(test, files("b", "a.*"))
+    assert take(test, "jobs") == sent
+
+
 def widens_a_binding_of_headers_behind_an_exchange(test):
     def wanting(**headers):
         return definitions(queue("jobs"), bindings=[
@@ -341,6 +356,7 @@ CASES = [
     (checks_a_key_without_side_effects_of_a_policy,),
     (holds_back_each_binding_that_takes_a_pattern_over,),
     (adds_an_audit_queue_beside_a_replaced_key,),
+    *((refuses_a_wider_pattern_that_may_take_a_key_over, first) for first in ("audit", "jobs")),
     (widens_a_binding_of_headers_behind_an_exchange,),
     *((leaves_former_buckets_to_the_next_sync, edit, "shop") for edit in DELAYS),
     (leaves_former_buckets_to_the_next_sync, "definitions", "shop", "--whole-file"),

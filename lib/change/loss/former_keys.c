@@ -57,74 +57,100 @@ static struct lq_array list_queues(const struct lq_queue_graph *graph,
     return names;
 }
 
-/* Whether a new binding gives all keys of `former` to a queue that lacks them.
+/* Whether all messages of `former` reach a queue of the state after already. */
+static bool has_all_keys(const struct lq_former_keys *keys,
+                         const struct lq_live_binding *former, const char *name)
+{
+    const struct lq_live_queue *const queue =
+        lq_live_queue(keys->after->live, name);
+    const char *const present = queue ? lq_present_name(queue) : name;
+    const struct lq_routing was =
+        lq_router_route_fully(keys->before->router, former->source,
+                              lq_binding_keys(keys->before->router, former));
+
+    return lq_str_equal(present, former->destination) ||
+           lq_routing_reaches(was, present) == LQ_MATCH_YES;
+}
+
+/* Whether two bindings differ at most in their keys and destinations. */
+static bool are_alike(const struct lq_live_binding *one,
+                      const struct lq_live_binding *other)
+{
+    return lq_str_equal(one->source, other->source) &&
+           lq_live_arguments_equal(&one->arguments, &other->arguments);
+}
+
+/*
+ * Whether a new binding gives all keys of `former` to a queue that lacks them,
+ * or to an exchange that shares them out.
  */
-static bool moves(const struct key_search *search,
-                  const struct lq_live_binding *former)
+static bool moves_whole(const struct key_search *search,
+                        const struct lq_live_binding *former)
 {
     const struct lq_former_keys *const keys = &search->keys;
-    const struct lq_routing_key old =
-        lq_binding_keys(keys->before->router, former);
+    const struct lq_live *const after = keys->after->live;
+    const char *const key = lq_binding_keys(keys->before->router, former).text;
 
     for (size_t i = 0; i < search->added.count; ++i) {
         const struct lq_live_binding *const at =
             lq_array_pointer(&search->added, i);
-        const struct lq_live_queue *const queue =
-            lq_live_queue(keys->after->live, at->destination);
 
-        if (at->to_exchange || !queue ||
-            !lq_str_equal(at->source, former->source) ||
-            !lq_str_equal(lq_binding_keys(keys->after->router, at).text,
-                          old.text) ||
-            !lq_live_arguments_equal(&at->arguments, &former->arguments)) {
+        if (!are_alike(at, former) ||
+            !lq_str_equal(lq_binding_keys(keys->after->router, at).text, key)) {
             continue;
         }
-        const struct lq_routing was =
-            lq_router_route_fully(keys->before->router, former->source, old);
-
-        if (!lq_str_equal(lq_present_name(queue), former->destination) &&
-            lq_routing_reaches(was, lq_present_name(queue)) != LQ_MATCH_YES) {
+        if (!at->to_exchange && !has_all_keys(keys, former, at->destination)) {
+            return true;
+        }
+        if (at->to_exchange && lq_live_is_source(after, at->destination) &&
+            lq_exchange_picks_one(lq_live_exchange(after, at->destination))) {
             return true;
         }
     }
     return false;
 }
 
-/* Adds the queues whose new bindings overlap `former` to the takers of `out`.
+/* Lists a struct lq_key_move for each queue that takes keys of `former` over.
  */
-static void add_takers(const struct key_search *search,
-                       const struct lq_live_binding *former,
-                       struct lq_rekeyed_queue *out)
+static struct lq_array list_moves(const struct key_search *search,
+                                  const struct lq_live_binding *former)
 {
     const struct lq_queue_graph *const after = search->keys.after;
+    const char *const new_name =
+        lq_map_get(&search->new_names, former->destination);
+    struct lq_key_move move = {
+        former->source,
+        .former = lq_binding_keys(search->keys.before->router, former)};
     const struct lq_binding left = {
         .source = former->source,
-        .destination =
-            former->to_exchange ? former->destination : out->new_name,
-        .routing_key =
-            lq_binding_keys(search->keys.before->router, former).text};
+        .destination = new_name ? new_name : former->destination,
+        .routing_key = move.former.text};
+    struct lq_array moves = {.item_size = sizeof(move)};
 
     for (size_t i = 0; i < search->added.count; ++i) {
         const struct lq_live_binding *const at =
             lq_array_pointer(&search->added, i);
 
-        if (!lq_str_equal(at->source, former->source) ||
-            !lq_live_arguments_equal(&at->arguments, &former->arguments) ||
-            !lq_pattern_takes_over(search->change->plan, &left,
-                                   lq_binding_keys(after->router, at).text)) {
+        if (!are_alike(at, former)) {
+            continue;
+        }
+        move.added = lq_binding_keys(after->router, at);
+        if (!lq_pattern_takes_over(search->change->plan, &left,
+                                   move.added.text)) {
             continue;
         }
         const struct lq_array names = list_queues(after, at);
 
+        move.is_doubtful =
+            lq_pattern_is_wider(move.added.text, move.former.text);
         for (size_t k = 0; k < names.count; ++k) {
-            const struct lq_live_queue *const taker =
-                lq_live_queue(after->live, lq_array_pointer(&names, k));
-
-            if (taker) {
-                lq_array_add(&out->takers, &taker, after->arena);
+            move.queue = lq_array_pointer(&names, k);
+            if (!has_all_keys(&search->keys, former, move.queue)) {
+                lq_array_add(&moves, &move, after->arena);
             }
         }
     }
+    return moves;
 }
 
 /* A queue's name after the run; NULL if it ends, or no publisher feeds it. */
@@ -161,6 +187,9 @@ static void add_binding(struct key_search *search,
         lq_binding_keys(keys->before->router, binding);
     const struct lq_binding *const planned =
         lq_planned_binding_of(binding, arena);
+    const struct lq_array moves = list_moves(search, binding);
+    const struct lq_routing will =
+        lq_router_route_fully(keys->after->router, binding->source, key);
     bool may_lose = false;
 
     if (!planned) {
@@ -171,10 +200,8 @@ static void add_binding(struct key_search *search,
         const struct lq_rekeyed_queue queue = {name,
                                                name_in_service(search, name),
                                                binding,
-                                               {.item_size = sizeof(void *)},
+                                               {.item_size = moves.item_size},
                                                keys->first};
-        const struct lq_routing will =
-            lq_router_route_fully(keys->after->router, binding->source, key);
 
         if (!queue.new_name ||
             lq_routing_reaches(will, queue.new_name) == LQ_MATCH_YES) {
@@ -191,7 +218,9 @@ static void add_binding(struct key_search *search,
         if (kept == fresh) {
             keys->first = fresh;
         }
-        add_takers(search, binding, kept);
+        for (size_t k = 0; k < moves.count; ++k) {
+            lq_array_add(&kept->moves, lq_array_at(&moves, k), arena);
+        }
         may_lose = true;
     }
     if (may_lose) {
@@ -306,7 +335,7 @@ struct lq_former_keys lq_former_keys_find(const struct lq_vhost_change *change,
             lq_map_get(&gainers, at->destination) ||
             lq_line_set_has(&marks, lq_replaced_line(line, arena));
 
-        if (!is_replaced || moves(&search, at)) {
+        if (!is_replaced || moves_whole(&search, at)) {
             continue;
         }
         if (can_be_checked(before, at->source)) {
@@ -363,28 +392,30 @@ static bool matches_headers(const struct lq_live_binding *binding,
     return lq_has_prefix(mode, "any") ? equal > 0 : equal == compared;
 }
 
-/* Whether the last route of a graph has passed a headers exchange. */
-static bool passes_headers_exchange(const struct lq_queue_graph *graph,
-                                    const char *name)
+/* Whether the last route of a graph has passed an exchange. */
+static bool has_passed(const struct lq_queue_graph *graph, const char *exchange)
 {
-    const struct lq_live_exchange *const exchange =
-        lq_live_exchange(graph->live, name);
-
-    if (!exchange ||
-        !lq_str_equal_or_null(lq_routing_type(exchange), "headers")) {
-        return false;
-    }
     for (size_t i = 0; lq_router_passed(graph->router, i); ++i) {
-        if (lq_str_equal(lq_router_passed(graph->router, i), name)) {
+        if (lq_str_equal(lq_router_passed(graph->router, i), exchange)) {
             return true;
         }
     }
     return false;
 }
 
+static bool routes_by_headers(const struct lq_live *live, const char *name)
+{
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(live, name);
+
+    return exchange &&
+           lq_str_equal_or_null(lq_routing_type(exchange), "headers");
+}
+
 /* A message, and where it goes before and after the run. */
 struct routed_message {
     const struct lq_message *message;
+    const char *key; /* its routing key */
     struct lq_routing was;
     struct lq_routing will; /* the last route of the state after the run */
 };
@@ -399,7 +430,8 @@ static bool will_reach(const struct lq_queue_graph *after,
     for (const struct lq_live_binding *at =
              lq_live_bindings_to(after->live, queue);
          at; at = at->next) {
-        if (passes_headers_exchange(after, at->source) &&
+        if (routes_by_headers(after->live, at->source) &&
+            has_passed(after, at->source) &&
             matches_headers(at, routed->message)) {
             return true;
         }
@@ -412,13 +444,15 @@ static bool loses(const struct lq_queue_graph *after,
                   const struct routed_message *routed,
                   const struct lq_rekeyed_queue *queue)
 {
-    for (size_t i = 0; i < queue->takers.count; ++i) {
-        const struct lq_live_queue *const taker =
-            lq_array_pointer(&queue->takers, i);
+    for (size_t i = 0; i < queue->moves.count; ++i) {
+        const struct lq_key_move *const move = lq_array_at(&queue->moves, i);
 
-        if (lq_routing_reaches(routed->was, lq_present_name(taker)) ==
-                LQ_MATCH_NO &&
-            will_reach(after, routed, taker->name)) {
+        if (move->is_doubtful || !has_passed(after, move->exchange)) {
+            continue;
+        }
+        if (lq_key_may_be(move->former, routed->key) &&
+            lq_key_may_be(move->added, routed->key) &&
+            will_reach(after, routed, move->queue)) {
             return false;
         }
     }
@@ -480,7 +514,8 @@ lq_former_keys_judge(const struct lq_former_keys *keys,
         return NULL;
     }
     const struct routed_message routed = {
-        message, lq_router_route_fully(keys->before->router, exchange, key),
+        message, key.text,
+        lq_router_route_fully(keys->before->router, exchange, key),
         lq_router_route_fully(keys->after->router, exchange, key)};
     /* such a message has come by a further key, in its header CC or BCC */
     const bool has_other_key = !matches_own_key(keys, key);
@@ -492,6 +527,18 @@ lq_former_keys_judge(const struct lq_former_keys *keys,
 
         if (has_got && loses(keys->after, &routed, at)) {
             return at;
+        }
+    }
+    return NULL;
+}
+
+const char *lq_doubtful_taker(const struct lq_rekeyed_queue *queue)
+{
+    for (size_t i = 0; i < queue->moves.count; ++i) {
+        const struct lq_key_move *const move = lq_array_at(&queue->moves, i);
+
+        if (move->is_doubtful) {
+            return move->queue;
         }
     }
     return NULL;

@@ -8,15 +8,23 @@
 #include "change/loss/loss.h"
 #include "core/state/owners.h"
 
+/* A new binding of another queue that overlaps a replaced binding. */
+struct lq_key_move {
+    const char *exchange;
+    struct lq_routing_key former; /* the keys of the replaced binding */
+    struct lq_routing_key added;  /* those of the new binding */
+    const char *queue;            /* that gets them after the run */
+    /* The new pattern is wider, so it may be only a further subscription. */
+    bool is_doubtful;
+};
+
 /* A queue that may lose messages with a replaced binding. */
 struct lq_rekeyed_queue {
     const char *name;     /* before the run */
     const char *new_name; /* after the run */
     /* The first such binding. It may lead to an exchange before the queue. */
     const struct lq_live_binding *binding;
-    /* const struct lq_live_queue * of the state after the run: those with a new
-       binding that takes some keys of its replaced bindings over */
-    struct lq_array takers;
+    struct lq_array moves; /* struct lq_key_move, of all such bindings */
     const struct lq_rekeyed_queue *next;
 };
 
@@ -47,5 +55,8 @@ struct lq_former_keys lq_former_keys_find(const struct lq_vhost_change *change,
 const struct lq_rekeyed_queue *
 lq_former_keys_judge(const struct lq_former_keys *keys,
                      const struct lq_message *message);
+
+/* The queue of a doubtful move of one of a queue's keys; or NULL. */
+const char *lq_doubtful_taker(const struct lq_rekeyed_queue *queue);
 
 #endif

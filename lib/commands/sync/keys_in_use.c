@@ -37,22 +37,40 @@ static bool lacks_binding(const struct lq_former_keys *keys,
     return false;
 }
 
+/* What to do, while publishers still use a former key of a queue. */
+static const char *advice_for(const struct lq_former_keys *keys,
+                              const struct lq_rekeyed_queue *queue,
+                              struct lq_arena *arena)
+{
+    const char *const taker = lq_doubtful_taker(queue);
+
+    /* migrate would take that pattern for a moved key, and refuse too */
+    if (taker) {
+        return lq_format(arena,
+                         "the new pattern of queue '%s' matches that key too, "
+                         "so deploy the changes of the two queues one after "
+                         "the other",
+                         taker);
+    }
+    if (lacks_binding(keys, queue)) {
+        return "run 'lilyq migrate', which keeps both keys, and sync once all "
+               "publishers use the new key";
+    }
+    return "repeat this run once all publishers use the new key";
+}
+
 static void refuse_key(const struct lq_former_keys *keys,
                        const struct lq_rekeyed_queue *queue,
                        const struct lq_message *message, struct lq_diags *diags)
 {
     lq_error(diags, NULL,
              "messages still arrive with key '%s' of exchange '%s', and would "
-             "no longer reach queue '%s': %s once all publishers use the new "
-             "key; or " STOP_PUBLISHERS,
+             "no longer reach queue '%s': %s; or " STOP_PUBLISHERS,
              lq_strndup(diags->arena, (const char *)message->routing_key.at,
                         message->routing_key.length),
              lq_strndup(diags->arena, (const char *)message->exchange.at,
                         message->exchange.length),
-             queue->name,
-             lacks_binding(keys, queue)
-                 ? "run 'lilyq migrate', which keeps both keys, and sync"
-                 : "repeat this run");
+             queue->name, advice_for(keys, queue, diags->arena));
 }
 
 /* Adds the error of a check that has not been made. */

@@ -352,9 +352,9 @@ struct lq_new_routes lq_new_routes(const struct lq_topology *plan,
 }
 
 /* Whether a topic pattern matches every key that another one matches. */
-static bool covers(const char *pattern, const char *other)
+static bool covers(const char *outer, const char *inner)
 {
-    return lq_topic_match(pattern, lq_topic_keys(other)) == LQ_MATCH_YES;
+    return lq_topic_match(outer, lq_topic_keys(inner)) == LQ_MATCH_YES;
 }
 
 /*
@@ -379,6 +379,11 @@ static bool keeps_keys(const struct lq_topology *plan,
     return false;
 }
 
+bool lq_pattern_is_wider(const char *added, const char *former)
+{
+    return covers(added, former) && !covers(former, added);
+}
+
 bool lq_pattern_takes_over(const struct lq_topology *plan,
                            const struct lq_binding *former, const char *pattern)
 {
@@ -386,8 +391,7 @@ bool lq_pattern_takes_over(const struct lq_topology *plan,
         LQ_MATCH_NO) {
         return false;
     }
-    if (covers(former->routing_key, pattern) ||
-        !covers(pattern, former->routing_key)) {
+    if (!lq_pattern_is_wider(pattern, former->routing_key)) {
         return true;
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {

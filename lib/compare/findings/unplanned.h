@@ -47,6 +47,9 @@ struct lq_new_routes {
 struct lq_new_routes lq_new_routes(const struct lq_topology *plan,
                                    const struct lq_live *live);
 
+/* Whether a new topic pattern matches all keys of a former one, and more. */
+bool lq_pattern_is_wider(const char *added, const char *former);
+
 /*
  * Whether another queue's new topic pattern takes keys over from a binding that
  * has left the plan. They need only overlap. But a wider pattern is only a

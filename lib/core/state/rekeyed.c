@@ -84,14 +84,26 @@ static struct lq_line_set with_new_names(const struct lq_line_set *deployed,
     return lines;
 }
 
-/* Adds the destinations that a plan binds to an exchange to a set. */
+/* Adds the destinations that certainly get what a binding brings to an
+ * exchange. */
 static void add_destinations(const struct lq_topology *plan,
-                             const char *exchange, struct lq_map *set)
+                             const struct lq_live *live,
+                             const struct lq_binding *binding,
+                             struct lq_map *set)
 {
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(live, binding->destination);
+    const bool is_fanout =
+        exchange && lq_str_equal_or_null(exchange->type, "fanout");
+
     for (size_t i = 0; i < plan->binding_count; ++i) {
         const struct lq_binding *const at = &plan->bindings[i];
 
-        if (lq_str_equal(at->source, exchange)) {
+        if (!lq_str_equal(at->source, binding->destination)) {
+            continue;
+        }
+        if (is_fanout || lq_str_equal(at->routing_key, "#") ||
+            lq_str_equal(at->routing_key, binding->routing_key)) {
             lq_map_keep(set, at->destination, at);
         }
     }
@@ -122,7 +134,7 @@ void lq_add_replaced_lines(const struct lq_topology *plan,
             lq_line_set_has(&earlier, lq_replaced_line(line, arena))) {
             lq_map_keep(&gainers, at->destination, at);
             if (at->to_exchange) {
-                add_destinations(plan, at->destination, &gainers);
+                add_destinations(plan, live, at, &gainers);
             }
         }
     }
