@@ -55,11 +55,11 @@ def check_lily_runs(service):
 
 
 def lint_advice(service, code):
-    """Return the advice of each finding with that code, unless it is ignored."""
+    """Return the advice of each finding with that code, unless this test has ignored it."""
     result = service.lilyq("lint", "-o", "json", "--broker-version", "4.2", status=None)
     assert result.status in (program.DONE, program.DRIFT), str(result)
     return [each["advice"] for each in json.loads(result.stdout)["findings"]
-            if each["code"] == code and not each["ignored"]]
+            if each["code"] == code and each["ignored"] in (None, lily.BOUNDS_REASON)]
 
 
 def check_finding_ended(service, code):

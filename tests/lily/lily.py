@@ -20,7 +20,8 @@ import pika
 from harness import broker, fixture, program
 
 CREATED, PAID, PLACED = "orders.created", "orders.paid", "orders.placed"
-HEADER = "[[rabbitmq.topology.queues]] # lilyq:ignore LQ001 a test\n"
+BOUNDS_REASON = "every test has bounds"
+HEADER = f"[[rabbitmq.topology.queues]] # lilyq:ignore LQ001 {BOUNDS_REASON}\n"
 # The longest that Lily allows. A busy machine exceeds the defaults of 10 seconds.
 TIMEOUTS = {"connection_timeout_secs": 120, "confirm_timeout_secs": 300}
 
