@@ -38,11 +38,12 @@ def declare(method: str, topology: str, vhost: str, port: int | None = None) -> 
         return timed(BUILD / "bench/sync", port or broker.setting("PORT"), vhost,
                      broker.setting("USER"), f"{topology}.json",
                      LD_PRELOAD="libcurl.so.4" if method == LINKED else "")
+    accepted = "" if is_turn_of_release() else "--ignore LQ001"  # as the comment of the entries
     return lilyq("apply -q " + {
         AMQP: f"--url {node.url(vhost, port)} {topology}.ini",
         DIRECT: f"--url {node.url(vhost, port)} --no-preflight {topology}.ini",
         API: f"{node.managed(vhost)} {topology}.ini",
-        DEFINITIONS: f"{node.managed(vhost)} {topology}.json"}[method])
+        DEFINITIONS: f"{node.managed(vhost)} {accepted} {topology}.json"}[method])
 
 
 def is_turn_of_release() -> bool:

@@ -11,7 +11,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from timing import PLAN, WARNED, generate, save_plan, write_large
+from timing import ONLY_ERRORS, PLAN, WARNED, generate, save_plan, stop_accepting, write_large
 from verdict import Bench
 
 MAX_RATIO = 1.05  # to the last release
@@ -33,17 +33,19 @@ def count(bench: Bench) -> None:
         return
     queues = len(write_large()["queues"])
     generate("small.ini", "small")
+    for file in "small.ini", "large.ini":
+        stop_accepting(file)
     save_plan("large.json", "-o definitions --policies --broker-version 4.2 large.ini",
               bench.release)
     jobs = {"plan, one entry": f"{PLAN} small.ini"}
     for kind, file in ("entries", "large.ini"), ("definitions", "large.json"):
-        for words in PLAN, "lint --fail-on error", "diff --definitions large.json":
+        for words in PLAN, f"lint {ONLY_ERRORS}", "diff --definitions large.json":
             jobs[f"{words.split()[0]}, {queues} queues as {kind}"] = f"{words} {file}"
     policy = {"name": "p", "pattern": ".*", "definition": {"consumer-timeout": 86400000}}
     Path("policy.json").write_text(json.dumps({"policies": [policy]}))
     for kind, files in (("entries", "large.ini"), ("definitions", "large.json"),
                         ("entries with a policy", "large.ini policy.json")):
-        jobs[f"plan --fail-on error, {queues} queues as {kind}"] = f"plan --fail-on error {files}"
+        jobs[f"plan --fail-on error, {queues} queues as {kind}"] = f"plan {ONLY_ERRORS} {files}"
     with ThreadPoolExecutor() as pool:
         for name, words in jobs.items():
             new, old = pool.map(millions, (bench.program, bench.release), (words, words))

@@ -3,7 +3,8 @@
 import subprocess
 from pathlib import Path
 
-from timing import BUILD, PLAN, WARNED, command, generate, save_plan, size, timed, write_large
+from timing import (BUILD, PLAN, WARNED, command, generate, save_plan, size, stop_accepting, timed,
+                    write_large)
 from verdict import Bench, Job, baseline
 
 ROUNDS = size(5)
@@ -17,6 +18,7 @@ def beside_jq(bench: Bench, job: Job, file: str, goal: float) -> None:
 def plan(bench: Bench) -> None:
     """Measure each format, and the phases within the process."""
     queues = f"{len(write_large()['queues'])} queues"
+    stop_accepting("large.ini")
     generate("plain.ini", "plain")
     with open("plain.ini", "a", encoding="utf-8") as file:
         print("[broker]\npolicies = yes", file=file)  # the default, except in releases before 2.0

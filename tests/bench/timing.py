@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import time
 from collections.abc import Callable
@@ -15,6 +16,7 @@ SMALL = bool(os.environ.get("BENCH_SMALL"))
 # What a bare `plan` does. Releases before 2.0 lint only with the option.
 PLAN = "plan --fail-on warning"
 WARNED = 3  # its status for classic entries with retries, which get LQ001
+ONLY_ERRORS = "--fail-on error --ignore LQ001"  # which passes those entries
 
 
 def size(full: int, small: int = 1) -> int:
@@ -61,9 +63,14 @@ def generate(file: str, *kind: object) -> None:
     save(file, HERE / "generate", *kind)
 
 
+def stop_accepting(file: str) -> None:
+    """Remove the comment that lets such an input be deployed, so that PLAN reports LQ001."""
+    Path(file).write_text(re.sub(" ; lilyq:ignore .*", "", Path(file).read_text()))
+
+
 def save_plan(file: str, words: str, program: str | None = None) -> None:
     """Write a plan to a file, whatever warnings it gets."""
-    save(file, program or os.environ["LILYQ"], "plan", "-q", "--fail-on", "error", *words.split())
+    save(file, program or os.environ["LILYQ"], "plan", "-q", *ONLY_ERRORS.split(), *words.split())
 
 
 def write_topology(name: str, *kind: object, options: str = "") -> dict:
