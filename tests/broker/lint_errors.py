@@ -127,6 +127,8 @@ NEW = {
     "a plain queue that gets the retries": (their_record, None, jobs(), "LQ003"),
     "a classic entry with bounds": (None, None, jobs().replace(ACCEPTS_BOUNDS, ""), "LQ001"),
     "a bounded queue behind a delay queue": (None, retrying(), BOUNDED_TWIN, "LQ001"),
+    "a bounded queue behind a bound delay queue": (None, None, {**retrying(), "queues": [
+        queue("jobs", max_length=5, overflow="reject-publish"), retrying()["queues"][1]]}, "LQ001"),
     "a policy that expires another owner's messages": (
         their_entry, None, definitions(queue("jobs"), policies=[
             policy("stale", "^(jobs|ledger.dlq)", message_ttl=3600000)]), "LQ040"),
@@ -439,7 +441,8 @@ CASES = [
     (only_the_chosen_entries_count,),
     *((without_the_api, name) for name in (
         "the first retry of an auto-delete queue", "a second entry with one key",
-        "a list as a name", "a missing dead-letter exchange")),
+        "a list as a name", "a missing dead-letter exchange",
+        "a bounded queue behind a bound delay queue")),
     (without_a_preflight_every_error_is_new,),
     (saved_steps_keep_the_option,),
     *((an_operator_policy_of_a_whole_file_counts, command) for command in ("apply", "sync")),

@@ -129,6 +129,31 @@ struct lq_live lq_live_restored(const struct lq_topology *plan,
     return out;
 }
 
+struct lq_live lq_live_assumed_bound(const struct lq_topology *plan,
+                                     const struct lq_live *live,
+                                     struct lq_arena *arena)
+{
+    struct topology_parts parts = no_parts;
+    struct lq_topology bound = {.policy_count = 0};
+    struct lq_live out = *live;
+
+    for (size_t i = 0; i < plan->binding_count; ++i) {
+        const struct lq_binding *const at = &plan->bindings[i];
+        const bool has_source = lq_live_exchange(live, at->source) ||
+                                lq_predeclared_type(at->source);
+        const bool has_destination =
+            at->to_exchange ? lq_live_exchange(live, at->destination) != NULL
+                            : lq_live_queue(live, at->destination) != NULL;
+
+        if (has_source && has_destination) {
+            lq_array_add(&parts.bindings, at, arena);
+        }
+    }
+    set_parts(&bound, &parts);
+    lq_arena_note(arena, lq_live_as_planned(&bound, live, arena, &out));
+    return out;
+}
+
 /* An entry as a broker has it. */
 struct deployed_entry {
     struct lq_entry entry;

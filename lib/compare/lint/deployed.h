@@ -18,6 +18,14 @@ struct lq_live lq_live_restored(const struct lq_topology *plan,
                                 struct lq_arena *arena);
 
 /*
+ * Returns `live` with each binding of a plan whose two ends it has. The arena
+ * notes a lack of memory.
+ */
+struct lq_live lq_live_assumed_bound(const struct lq_topology *plan,
+                                     const struct lq_live *live,
+                                     struct lq_arena *arena);
+
+/*
  * Returns the files of a vhost as `live` has them: without what is missing, and
  * with the names, flags, arguments and bindings of the queues there. The places
  * are those of the files. `new_names` has the planned name of each renamed

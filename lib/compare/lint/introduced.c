@@ -33,6 +33,22 @@ static enum lq_status lint_deployed(struct lq_lint_request request,
                : lq_lint_errors(&request, &deployed, out);
 }
 
+/* lint_deployed() for a state before the run, which may lack memory. */
+static enum lq_status lint_before(const struct lq_introduced *found,
+                                  const struct lq_vhost *vhost,
+                                  const struct lq_live *live,
+                                  const struct lq_map *new_names,
+                                  struct lq_lint_report *out)
+{
+    const struct lq_lint_request request = {
+        .wanted = found->wanted, .before = live, .diags = found->diags};
+
+    if (found->diags->arena->failed) {
+        return LQ_NOMEM;
+    }
+    return lint_deployed(request, vhost, new_names, out);
+}
+
 static bool is_about_spelling(const struct lq_lint_finding *finding)
 {
     return finding->code == LQ_LINT_NAME_AS_WRITTEN ||
@@ -59,16 +75,13 @@ static enum lq_status find_present(const struct lq_introduced *found,
     struct lq_arena *const arena = found->diags->arena;
     const struct lq_live live = lq_live_restored(vhost->all, before, arena);
     struct lq_lint_report report;
+    const enum lq_status status =
+        lint_before(found, vhost, &live, &out->new_names, &report);
 
-    if (arena->failed) {
-        return LQ_NOMEM;
+    if (status != LQ_OK) {
+        return status;
     }
-    const enum lq_status status = lint_deployed(
-        (struct lq_lint_request){
-            .wanted = found->wanted, .before = &live, .diags = found->diags},
-        vhost, &out->new_names, &report);
-
-    for (size_t i = 0; status == LQ_OK && i < report.findings.count; ++i) {
+    for (size_t i = 0; i < report.findings.count; ++i) {
         const struct lq_lint_finding *const at = lq_lint_at(&report, i);
 
         /* a finding at a key of an entry is about the text in the files */
@@ -87,6 +100,41 @@ static enum lq_status find_present(const struct lq_introduced *found,
 
         add_spelling(out, lq_name_entry(at->destination, arena),
                      at->routing_key);
+    }
+    return status;
+}
+
+/* The errors that a new binding between existing objects can be by itself. */
+static const bool is_about_binding[LQ_LINT_CODE_COUNT] = {
+    [LQ_LINT_SHARED_ROUTING_KEY] = true,
+    [LQ_LINT_SHARED_DEAD_LETTER_KEY] = true,
+    [LQ_LINT_DEAD_LETTER_LOOP] = true,
+    [LQ_LINT_RETRY_EXCHANGE_LOOP] = true,
+    [LQ_LINT_DEAD_LETTER_CROSSING] = true,
+    [LQ_LINT_CYCLE] = true,
+    [LQ_LINT_NAME_AS_WRITTEN] = true,
+};
+
+/*
+ * Adds the errors about queues that AMQP has found. It shows no bindings, but
+ * lint needs them to see what a queue is for. Returns as lq_lint_errors().
+ */
+static enum lq_status add_errors_of_queues(const struct lq_introduced *found,
+                                           const struct lq_vhost *vhost,
+                                           const struct lq_live *before,
+                                           struct lq_finding_set *out)
+{
+    struct lq_arena *const arena = found->diags->arena;
+    const struct lq_live live =
+        lq_live_assumed_bound(vhost->all, before, arena);
+    struct lq_lint_report report;
+    const enum lq_status status =
+        lint_before(found, vhost, &live, &out->new_names, &report);
+
+    for (size_t i = 0; status == LQ_OK && i < report.findings.count; ++i) {
+        if (!is_about_binding[lq_lint_at(&report, i)->code]) {
+            lq_finding_set_add(out, lq_lint_at(&report, i));
+        }
     }
     return status;
 }
@@ -155,6 +203,9 @@ enum lq_status lq_introduced_find(struct lq_introduced *found,
     if (after != before) {
         present.new_names = after ? lq_live_new_names(after, arena) : no_names;
         status = find_present(found, vhost, before, &present);
+    }
+    if (status == LQ_OK && !after) {
+        status = add_errors_of_queues(found, vhost, before, &present);
     }
     for (size_t i = 0; status == LQ_OK && i < errors.findings.count; ++i) {
         const struct lq_lint_finding *const at = lq_lint_at(&errors, i);
