@@ -262,12 +262,12 @@ is "$(grep -c '<testcase' "$out_file") $(grep -c '<failure' "$out_file")" '4 3' 
     'JUnit has a test for each queue'
 lint -o github
 is "$(grep -c '^::.* file=rabbit.json' "$out_file")" 6 'GitHub gets each finding'
-lint -o sarif --fail-on error --ignore LQ048 --ignore 'LQ040,LQ052:*.dlq'
+lint -o sarif --fail-on error --ignore LQ001,LQ048 --ignore 'LQ040,LQ052:*.dlq'
 exits 0 'accepted errors do not fail'
 is "$(jq -c '[.runs[0].results[] | select(.suppressions) |
     .locations[0].logicalLocations[0].name]' "$out_file")" \
-    '["work","work.dlq","work.dlq"]' 'SARIF has them as suppressed'
-lint --fail-on error --ignore LQ040 --ignore LQ048:other
+    '["work","work.dlq","work.dlq","work.wait"]' 'SARIF has them as suppressed'
+lint --fail-on error --ignore LQ001,LQ040 --ignore LQ048:other
 exits 3 'accepting a finding of another queue hides nothing'
 has "$out" "LQ032 'LQ048:other' is ignored" 'and is reported'
 lint --ignore LQ999 --ignore LQ048:
@@ -275,7 +275,7 @@ like "$status $out$err" "^2 .*'LQ999'.*'LQ048:'" 'all bad values are refused'
 run "$lilyq" lint rabbit.json --vhost / -o json
 is "$status $(jq -c '[.findings[] | .code, .queue]' "$out_file")" \
     "3 $(jq -c '[.findings[] | .code, .queue]' first.json)" 'the file may be the input'
-run "$lilyq" lint rabbit.json --fail-on error --ignore LQ040,LQ048
+run "$lilyq" lint rabbit.json --fail-on error --ignore LQ001,LQ040,LQ048
 like "$status $out" '^0 rabbit.json:[0-9]+' 'findings then have lines, and can be accepted'
 cp rabbit.json before.json
 lint -o json
