@@ -25,8 +25,8 @@ codes() {
 
 # entry NAME LINE...
 entry() {
-    printf '%s\n' "[queue:$1]" 'exchange_name = shop' 'retry_attempts = 1' \
-        retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' "${@:2}"
+    printf '%s\n' "[queue:$1] ; lilyq:ignore LQ001 a test" 'exchange_name = shop' \
+        'retry_attempts = 1' retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 9999999' "${@:2}"
 }
 
 # --- the input of each code for entries -------------------------------------------
@@ -61,7 +61,7 @@ done
 entry orders 'routing_key = k' >classic.ini
 entry orders 'routing_key = k' 'queue_type = quorum' >quorum.ini
 printf '%s\n' "$(<quorum.ini)" '[broker]' 'policies = yes' 'policy_priority = 5' >own.ini
-"$lilyq" plan -q -o definitions classic.ini >classic.json
+"$lilyq" plan -q -o definitions classic.ini | jq '.lilyq_ignore.LQ001 = "a test"' >classic.json
 "$lilyq" plan -q -o definitions quorum.ini >quorum.json
 "$lilyq" plan -q -o definitions --policies --broker-version 4.2 own.ini >own.json
 
@@ -163,7 +163,7 @@ while read -r code lines; do
     read -ra lines <<<"$lines"
     entry mail "${lines[@]}" >mail.ini
     "$lilyq" plan -q -o definitions mail.ini >mail.json
-    is "$(codes error classic.ini mail.json) $(codes error mail.ini classic.json)" \
+    is "$(codes error --ignore LQ001 classic.ini mail.json) $(codes error --ignore LQ001 mail.ini classic.json)" \
         "$code $code" "across the forms: ${lines[*]}"
 done <<'END'
 - routing_key=m

@@ -33,7 +33,7 @@ routing_key = k
 END
 run "$lilyq" lint
 exits 3 'an error ends with 3'
-is "$out" "lilyq.ini:8: warning: LQ001 [queue:a] a message whose delay of 1000 to 4000 ms ends while the main queue is full (100000 messages or 1073741824 bytes) is lost: a classic bucket dead-letters it at most once, and the full queue refuses it
+is "$out" "lilyq.ini:8: error: LQ001 [queue:a] a message whose delay of 1000 to 4000 ms ends while the main queue is full (100000 messages or 1073741824 bytes) is lost: a classic bucket dead-letters it at most once, and the full queue refuses it
     use queue_type = quorum, or set retention.main_max_messages and retention.main_max_bytes to 9223372036854775807, which means no bound
 lilyq.ini:8: note: LQ041 [queue:a] a message whose headers the framework refuses reaches 'a.dlq.v2' without its delivery mode: it is not persistent, and a classic queue loses it when the broker restarts
     look at the dead letters before you restart the broker, or use queue_type = quorum, which keeps them
@@ -44,7 +44,7 @@ lilyq.ini:14: error: LQ003 [queue:b] exchange 'orders' and routing key 'k' are a
 lilyq.ini:12: note: LQ042 [queue:b] if publishers set expiration, a message that a consumer hands to 'b.dlq.v2' keeps it, as no retry takes it off, and is deleted there when it is due
     publish without expiration; message_ttl_ms limits how long messages wait in the main queue, and does not delete dead letters" \
     'each finding has its place, its numbers and its advice'
-is "$err" 'lilyq: 1 error, 1 warning, 3 notes' 'and a summary follows'
+is "$err" 'lilyq: 2 errors, 0 warnings, 3 notes' 'and a summary follows'
 run "$lilyq" lint -q
 is "$err" '' 'but not when quiet'
 sed '$s/.*/routing_key = l\nretry_attempts = 3/' lilyq.ini >twice.ini
@@ -76,7 +76,7 @@ is "$(jq -c '[.findings[] | select(.code == "LQ001").advice] |
 
 # --- what fails --------------------------------------------------------------------
 
-sed -i '/^\[queue:b\]/,$d' lilyq.ini
+sed -i '/^\[queue:b\]/,$d; s/^retry_attempts = 3/message_ttl_ms = 3600000/' lilyq.ini
 while read -r severity want; do
     run "$lilyq" lint --fail-on "$severity"
     exits "$want" "with --fail-on $severity, a warning ends with $want"
@@ -244,7 +244,7 @@ END
 run "$lilyq" lint entry.ini
 has "$out" 'entry.ini:11: warning: LQ032 LQ001 is ignored, but no line follows' \
     'a comment at the end is about nothing'
-has "$out" 'entry.ini:1: warning: LQ001' 'and ignores nothing'
+has "$out" 'entry.ini:1: error: LQ001' 'and ignores nothing'
 remarks 'codes that this run does not check are not reported' '' <<END
 ; lilyq:ignore LQ025 disk is cheap
 ; lilyq:ignore LQ011,LQ028 whatever
@@ -274,7 +274,7 @@ cat >queues.json <<'END'
   "retry_bucket_max_messages": 10000, "retry_bucket_max_bytes": 268435456,
   "dead_letter_max_messages": 10000, "dead_letter_max_bytes": 268435456}}]}
 END
-run "$lilyq" lint queues.json
+run "$lilyq" lint --ignore LQ001 queues.json
 like "$out" '^queues\.json: queues\[0\]\.durable: error: LQ012 \[queue:q\] ' \
     'a finding in JSON has its path'
 mkdir -p 'a b'
@@ -304,7 +304,7 @@ run "$lilyq" lint -o json
 same "$out_file" <("$lilyq" lint -q -o json) 'prints the same again'
 is "$(jq -c '.summary' "$out_file")" \
     '{"errors":1,"warnings":0,"notes":3,"ignored":1}' 'JSON counts'
-is "$(jq -c '.findings[0] | [.code, .slug, .severity, .queue, .key, .file, .line]' \
+is "$(jq -c '.findings[1] | [.code, .slug, .severity, .queue, .key, .file, .line]' \
     "$out_file")" \
     '["LQ012","transient-main","error","a<b>%,:","durable","lilyq.ini",6]' \
     'and has every part of a finding'
@@ -333,8 +333,8 @@ exits 3 'SARIF ends alike'
 is "$(jq -c '.runs[0].results[] | [.ruleId, .ruleIndex, .level,
     .locations[0].physicalLocation.region.startLine, .suppressions]' \
     "$out_file")" \
-    '["LQ012",11,"error",6,null]
-["LQ001",0,"warning",2,[{"kind":"inSource","justification":"it is drained & \"quick\" <enough>"}]]
+    '["LQ001",0,"error",2,[{"kind":"inSource","justification":"it is drained & \"quick\" <enough>"}]]
+["LQ012",11,"error",6,null]
 ["LQ041",40,"note",2,null]
 ["LQ041",40,"note",13,null]
 ["LQ042",41,"note",13,null]' \
@@ -369,7 +369,7 @@ is "$(jq -c .findings "$out_file")" '[]' 'there is nothing to say about no entri
 page=$root/man/lilyq-lint.7
 {
     echo '; lilyq:ignore LQ041 not in the manual'
-    sed -n '/^\.Bd -literal/,/^\.Ed/{/^\./d;p}' "$page"
+    sed -n '/^\.Bd -literal/,/^\.Ed/{/^[."]/d;p}' "$page"
     printf '%s\n' 'exchange_name = orders' 'routing_key = orders.created' \
         'retry_attempts = 3' "$base" |
         sed 's/\(main_max_.* = \).*/\19223372036854775807/; s/\(dead_letter_max_messages = \).*/\19999/'
@@ -378,6 +378,11 @@ run "$lilyq" lint -o json --fail-on note
 exits 0 'the comments of the manual suppress their findings'
 is "$(jq -c .summary "$out_file")" \
     '{"errors":0,"warnings":0,"notes":0,"ignored":3}' 'and nothing else is found'
+echo "{$(grep '^"lilyq_ignore"' "$page"), \"exchanges\": [], \"bindings\": [], \"queues\":
+    [{\"name\": \"orders\", \"arguments\": {\"x-dead-letter-exchange\": \"dlx\"}}]}" >accepted.json
+run "$lilyq" lint -o json accepted.json
+is "$status $(jq .summary.ignored "$out_file")" '0 1' 'so does its member for definitions'
+rm accepted.json
 mkdir bin
 ln -s "$lilyq" bin/lilyq
 sed -n '/^\.Sh EXAMPLES/,$s/^\.Dl //p' "$page" >examples.sh

@@ -8,7 +8,7 @@
 entry() {
     printf '%s\n' "[queue:$1]" "${@:2}" 'exchange_name = Orders' \
         "routing_key = $1" 'retry_attempts = 2' \
-        '[defaults] ; lilyq:ignore LQ012,LQ013 only the spelling matters' \
+        '[defaults] ; lilyq:ignore LQ001,LQ012,LQ013 only the spelling matters' \
         retention.{main,retry_bucket,dead_letter}_max_{messages,bytes}' = 7777'
 }
 
