@@ -203,6 +203,7 @@ if at_least 4.0; then
         >lilyq.ini
     on_broker apply lilyq.ini
     api PUT "policies/$vhost/top" '{"pattern": ".", "priority": 9999, "definition": {"max-length": 900}}'
+    sed -i 's/ ; lilyq:ignore LQ001 .*//' lilyq.ini
     on_broker lint lilyq.ini
     has "$out" LQ001 'lint warns of retries that a full classic queue loses'
     hasnt "$out" LQ002 "but not of a quorum queue, since apply repeats the policy above lilyq's"
