@@ -142,6 +142,7 @@ static void add_retained(const struct unwanted_search *search,
             : NULL;
 
     step.why = object->stays;
+    step.is_retired = object->is_retired;
     step.messages = node && !object->drains ? node->queue->messages : 0;
     step.role =
         node && node->purpose == LQ_PURPOSE_WAITING ? LQ_ROLE_RETRY : step.role;

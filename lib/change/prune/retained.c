@@ -138,6 +138,16 @@ void lq_search_keep_retries(struct unwanted_search *search,
     }
 }
 
+/* Keeps a queue as retired, unless it is NULL or stays for another reason. */
+static void keep_as_retired(struct unwanted_search *search,
+                            struct unwanted_object *queue)
+{
+    if (queue && !queue->stays) {
+        lq_search_keep(search, queue, "it is retired", NULL);
+        queue->is_retired = true;
+    }
+}
+
 /*
  * Retires a queue that has left its owner's files, if it may hold messages. A
  * retry has to return to its own queue, even if another subscriber gets it too.
@@ -156,13 +166,12 @@ static void retire_left_queue(struct unwanted_search *search,
     object->drains = !object->stays && can_drain(search, node);
     if (!object->drains && (!object->stays || object->retained)) {
         object->stays = NULL;
-        lq_search_keep(search, object, LQ_RETIRED, NULL);
+        keep_as_retired(search, object);
     }
     for (const struct lq_queue_edge *at = node->out; at && object->drains;
          at = at->next_out) {
-        lq_search_keep(search,
-                       lq_search_left_queue(search, at->to->queue->name),
-                       LQ_RETIRED, NULL);
+        keep_as_retired(search,
+                        lq_search_left_queue(search, at->to->queue->name));
     }
     /* once it is unbound, nothing tells the keys of its messages */
     if (waits && !object->drains) {

@@ -4,9 +4,6 @@
 
 #include "change/prune/plan.h"
 
-/* The `why` of a `retained` queue that stays for its own messages. */
-#define LQ_RETIRED "it is retired"
-
 /* Whether a queue has that name, or is a bucket or DLQ of such an entry. */
 bool lq_is_queue_of(const char *queue, const char *name,
                     struct lq_arena *arena);

@@ -27,10 +27,11 @@ struct unwanted_object {
     const struct lq_policy *policy;
     const char *warning; /* for a binding that goes; or NULL */
     enum deletion_turn turn;
-    bool is_system; /* it stays, and is no drift */
-    bool drains;    /* the run waits until the messages of the queue expire */
-    bool retained;  /* it stays only for a retired queue or another owner */
-    bool retries;   /* the consumers of a retired queue may retry through it */
+    bool is_system;  /* it stays, and is no drift */
+    bool drains;     /* the run waits until the messages of the queue expire */
+    bool retained;   /* it stays only for a retired queue or another owner */
+    bool is_retired; /* a queue that stays for its own messages */
+    bool retries;    /* the consumers of a retired queue may retry through it */
 };
 
 /* A key that is in a queue, or that a dead letter may bring there. */

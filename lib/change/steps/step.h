@@ -87,6 +87,7 @@ struct lq_step {
     bool prunes;         /* it is of the deletion of what is left over */
     bool is_unneeded;    /* deletes a policy of policy/unneeded.h */
     bool may_retire; /* deletes a queue that stays if it gets a message */
+    bool is_retired; /* is not taken: its queue stays for its own messages */
     bool takes_key;  /* binds a key that the next deletions unbind */
     bool late;       /* of a policy that has waited for routes or queues */
     /* the temporary queue of a replaced queue, or the reverse; else NULL */
@@ -156,7 +157,7 @@ const char *lq_step_code(enum lq_step_kind kind);
 
 /*
  * What a step does, such as "move the messages of queue 'a' to queue 'b'";
- * printable. It says no figures: steps with the same text do the same.
+ * printable. It has no counts of messages.
  */
 const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena);
 

@@ -50,7 +50,7 @@ static void excuse(const struct lq_prune_case *about,
     ++diff->counts[LILYQ_NOTE];
     finding->advice = NULL;
     finding->role = queue ? step->role : finding->role;
-    if (queue && lq_str_equal(step->why, LQ_RETIRED)) {
+    if (queue && step->is_retired) {
         finding->code = LQ_QUEUE_RETIRED;
         /* the API may have the messages of a queue, but not its consumers */
         finding->reason =

@@ -236,7 +236,7 @@ static bool is_implied(const struct lq_run_part *part,
 
     if (step->kind != LQ_STEP_DELETE_EXCHANGE) {
         return is_of_retired(part, step) && step->messages == 0 &&
-               !lq_str_equal(step->why, LQ_RETIRED);
+               !step->is_retired;
     }
     for (size_t i = 0; i < live->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(live, i);
