@@ -31,6 +31,9 @@ static void write_step(struct lq_json *json, const struct lq_step *step,
         lq_json_value(json, "members",
                       json_incref(lq_record_members(step->record, arena)));
     }
+    if (step->sets_password) {
+        lq_json_bool(json, "sets_password", true);
+    }
     if (step->why) {
         lq_json_text(json, "why", step->why);
     }
@@ -143,6 +146,9 @@ static void write_change(struct lq_json *json, const struct lq_change *change,
         lq_json_text(json, "vhost", change->vhost);
     }
     lq_json_text(json, "text", change->text);
+    if (change->sets_password) {
+        lq_json_bool(json, "sets_password", true);
+    }
     lq_json_texts(json, "details", lq_change_details(change, arena));
     lq_json_value(json, "before",
                   change->before ? json_deep_copy(change->before)

@@ -323,6 +323,7 @@ static void take_step(struct lq_changes *changes, const struct lq_step *step)
         change->before = state_of(&result, arena);
     }
     change->last = step;
+    change->sets_password = step->sets_password;
     change->text = lq_step_text_in_vhost(&result, arena);
     if (lq_step_deletes(result.kind)) {
         change->after = NULL;

@@ -26,14 +26,15 @@ extern const char *const lq_action_codes[LQ_ACTION_COUNT];
 /* One object. Its states are in the form of a definitions file. */
 struct lq_change {
     enum lq_action action;
-    const char *kind;  /* as lq_step_object() */
-    const char *name;  /* a binding's destination; the new name of a rename */
-    const char *vhost; /* in a whole file; else NULL */
-    const char *text;  /* "replace queue 'a'", printable */
-    json_t *before;    /* NULL: the broker lacks it */
-    json_t *after;     /* NULL: it will */
-    const char *id;    /* equal for changes of the same object */
-    bool resumes;      /* `before` is what an earlier run has made of it */
+    const char *kind;   /* as lq_step_object() */
+    const char *name;   /* a binding's destination; the new name of a rename */
+    const char *vhost;  /* in a whole file; else NULL */
+    const char *text;   /* "replace queue 'a'", printable */
+    json_t *before;     /* NULL: the broker lacks it */
+    json_t *after;      /* NULL: it will */
+    const char *id;     /* equal for changes of the same object */
+    bool resumes;       /* `before` is what an earlier run has made of it */
+    bool sets_password; /* of a record, whose states lack its secrets */
     const struct lq_step *last; /* its last step; NULL if read from a file */
     /* The deletion that waits for a retired queue or another owner; or NULL. */
     const struct lq_step *retained;

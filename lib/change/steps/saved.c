@@ -1,6 +1,7 @@
 #include "change/steps/saved.h"
 
 #include "change/steps/former_policies.h"
+#include "core/base/ascii.h"
 #include "core/base/file.h"
 #include "core/base/text.h"
 #include "core/json/check.h"
@@ -26,20 +27,52 @@ static void drop_remarks(const json_t *steps)
     }
 }
 
-/* The first member of `b` that `a` has otherwise; NULL: none. */
-static const char *first_difference(const json_t *a, json_t *b)
+static bool is_same(const json_t *a, const json_t *b)
 {
-    for (void *at = json_object_iter(b); at;
-         at = json_object_iter_next(b, at)) {
+    return a == b || json_equal(a, b);
+}
+
+static bool have_same(const json_t *a, const json_t *b, const char *key)
+{
+    return is_same(json_object_get(a, key), json_object_get(b, key));
+}
+
+/* Whether two steps are of one kind and about one object. Either may be NULL.
+ */
+static bool are_namesakes(const json_t *a, const json_t *b)
+{
+    static const char *const keys[] = {
+        "kind",   "name",        "vhost",           "to",
+        "source", "routing_key", "destination_type"};
+
+    for (size_t i = 0; i < LQ_COUNT_OF(keys); ++i) {
+        if (!have_same(a, b, keys[i])) {
+            return false;
+        }
+    }
+    /* only a binding has a source, and its arguments tell it from others */
+    return !json_object_get(a, "source") || have_same(a, b, "arguments");
+}
+
+/* Whether a saved step has all that a present one does, in whatever words. */
+static bool agrees_to(const json_t *saved, json_t *present)
+{
+    if (!are_namesakes(saved, present)) {
+        return false;
+    }
+    for (void *at = json_object_iter(present); at;
+         at = json_object_iter_next(present, at)) {
         const char *const key = json_object_iter_key(at);
 
         /* steps that earlier releases saved lack the member "exchange" */
-        if ((!lq_str_equal(key, "exchange") || json_object_get(a, key)) &&
-            !json_equal(json_object_get(a, key), json_object_iter_value(at))) {
-            return key;
+        if (lq_str_equal(key, "exchange") && !json_object_get(saved, key)) {
+            continue;
+        }
+        if (!lq_str_equal(key, "text") && !have_same(saved, present, key)) {
+            return false;
         }
     }
-    return NULL;
+    return true;
 }
 
 /* " differs: x-max-length: 1 -> 2", of two states of an object or a step. */
@@ -71,7 +104,7 @@ static enum lq_status refuse(struct lq_json_check *check, size_t number,
     if (!lq_check_ok(check)) {
         return lq_check_status(check);
     }
-    if (was && is && lq_str_equal(was, is)) {
+    if (are_namesakes(then, now)) {
         change = lq_format(arena, "is to %s, but that step%s", is,
                            change_text(then, now, arena));
     } else {
@@ -90,7 +123,7 @@ static bool bring_forward(json_t *steps, size_t first, json_t *step)
     for (size_t i = first; step && i < json_array_size(steps); ++i) {
         json_t *const found = json_array_get(steps, i);
 
-        if (!first_difference(found, step)) {
+        if (agrees_to(found, step)) {
             return i == first || (json_array_insert(steps, first, found) == 0 &&
                                   json_array_remove(steps, i + 1) == 0);
         }
@@ -98,15 +131,14 @@ static bool bring_forward(json_t *steps, size_t first, json_t *step)
     return false;
 }
 
-/* The first step from `first` on that has the text of `step`, or NULL. */
+/* The first namesake of `step` from `first` on, or NULL. */
 static json_t *find_namesake(const json_t *steps, size_t first,
                              const json_t *step)
 {
     json_t *found = NULL;
 
     while ((found = json_array_get(steps, first++)) &&
-           !json_equal(json_object_get(found, "text"),
-                       json_object_get(step, "text"))) {
+           !are_namesakes(found, step)) {
     }
     return found;
 }
@@ -208,12 +240,14 @@ static void expect_member(struct lq_json_check *check, const char *key,
 static void read_change(struct lq_json_check *check, const json_t *item,
                         struct lq_changes *out)
 {
-    struct lq_change change = {.kind = lq_check_text(check, item, "kind"),
-                               .name = lq_check_text(check, item, "name"),
-                               .text = lq_check_text(check, item, "text"),
-                               .vhost = lq_json_get_text(item, "vhost", NULL),
-                               .before = lq_json_optional(item, "before"),
-                               .after = lq_json_optional(item, "after")};
+    struct lq_change change = {
+        .kind = lq_check_text(check, item, "kind"),
+        .name = lq_check_text(check, item, "name"),
+        .text = lq_check_text(check, item, "text"),
+        .vhost = lq_json_get_text(item, "vhost", NULL),
+        .before = lq_json_optional(item, "before"),
+        .after = lq_json_optional(item, "after"),
+        .sets_password = json_is_true(json_object_get(item, "sets_password"))};
 
     while (change.action < LQ_ACTION_KEEP &&
            !lq_json_text_is(item, "action", lq_action_codes[change.action])) {
@@ -223,6 +257,24 @@ static void read_change(struct lq_json_check *check, const json_t *item,
         (!change.after || lq_check_type(check, change.after, JSON_OBJECT)) &&
         lq_check_ok(check) && (change.before || change.after)) {
         (void)lq_changes_add(out, change);
+    }
+}
+
+/*
+ * Adds "sets_password" to the steps or changes that releases up to 2.0.0 have
+ * saved, which say it only in their text.
+ */
+static void mark_passwords(const json_t *items, struct lq_arena *arena)
+{
+    for (size_t i = 0; i < json_array_size(items); ++i) {
+        json_t *const item = json_array_get(items, i);
+        const char *const text = lq_json_get_text(item, "text", "");
+
+        if (lq_has_prefix(text, "set the record (") &&
+            lq_ascii_has_suffix(text, ") and its password") &&
+            json_object_set_new(item, "sets_password", json_true()) != 0) {
+            lq_arena_note(arena, LQ_NOMEM);
+        }
     }
 }
 
@@ -251,8 +303,12 @@ enum lq_status lq_saved_steps_read(const struct lilyq_earlier *source,
     expect_member(&check, "format_version", json_integer(1),
                   "in format version");
     expect_member(&check, "command", json_string(command), "by command");
-    (void)lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
+    const json_t *const steps =
+        lq_check_typed(&check, check.document, "steps", JSON_ARRAY);
     const json_t *const changes = json_object_get(check.document, "changes");
+
+    mark_passwords(steps, diags->arena);
+    mark_passwords(changes, diags->arena);
     *out = (struct lq_saved_steps){
         .file = check.file,
         .document = check.document,
@@ -262,11 +318,6 @@ enum lq_status lq_saved_steps_read(const struct lilyq_earlier *source,
         read_change(&check, json_array_get(changes, i), &out->changes);
     }
     return lq_check_status(&check);
-}
-
-static bool is_same(const json_t *a, const json_t *b)
-{
-    return a == b || json_equal(a, b);
 }
 
 /* The saved change of the object that a step names, or NULL. */
@@ -347,8 +398,7 @@ static const char *judge_planned(const struct lq_changes *saved,
                          change_text(then->after, change->after, arena));
     }
     /* the states of a record lack its secrets */
-    return change->last->sets_password &&
-                   !lq_str_equal(then->text, change->text)
+    return change->sets_password && !then->sets_password
                ? "a new password is not listed"
                : NULL;
 }
