@@ -348,6 +348,9 @@ static void handle_close(struct lq_mover *mover,
         set_outcome(mover, &last, LQ_OUTCOME_UNPUBLISHED);
     }
     mover->state->closed = true;
+    if (!is_stopping(mover)) {
+        mover->close_code = event->code;
+    }
     lq_mover_stop(mover, LILYQ_DLQ_CLOSED, event->shown);
 }
 

@@ -68,6 +68,7 @@ struct lq_mover {
     /* Results, valid whatever the status. */
     enum lilyq_dlq_stop stop; /* why it ended early */
     const char *reason;       /* the broker's, printable; or NULL */
+    int close_code;           /* reply code of a close that is `stop`; or 0 */
     const char *alarm;        /* that blocks publishing now; or NULL */
     struct lq_mover_counts counts;
     struct lq_mover_state *state; /* private */

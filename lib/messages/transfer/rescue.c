@@ -1,5 +1,6 @@
 #include "messages/transfer/rescue.h"
 
+#include "broker/amqp/library.h"
 #include "core/base/clock.h"
 #include "core/base/map.h"
 #include "core/base/quantity.h"
@@ -628,7 +629,7 @@ static const char *text_of(struct lq_bytes bytes)
 
 static bool is_denied(const struct rescue_run *run)
 {
-    return run->mover.reason && strstr(run->mover.reason, "ACCESS_REFUSED");
+    return run->mover.close_code == AMQP_ACCESS_REFUSED;
 }
 
 /* Names a route as the broker does when a topic permission denies it. */
@@ -649,8 +650,10 @@ static bool is_first_refused(const struct rescue_run *run)
     char topic[ROUTE_TEXT];
     struct lq_message message;
 
+    if (!is_denied(run) && run->mover.close_code != AMQP_NOT_FOUND) {
+        return false;
+    }
     if (!reason || run->mover.counts.confirmed > 0 ||
-        !(is_denied(run) || strstr(reason, "NOT_FOUND")) ||
         !read_route(run, 0, run->mover.arena, &message)) {
         return false;
     }
@@ -671,6 +674,7 @@ static void publish_copies(struct rescue_run *run)
     *counts = (struct lq_mover_counts){0};
     run->mover.stop = LILYQ_DLQ_NO_STOP;
     run->mover.reason = NULL;
+    run->mover.close_code = 0;
     /*
      * A channel holds acknowledgements back while many are in flight, and
      * closing it drops them. The last copy waits for the others, so its confirm
