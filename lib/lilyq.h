@@ -67,7 +67,8 @@ enum lilyq_problem_kind {
     LILYQ_PROBLEM_ENTRY_NOT_READ,   /* it has a wrong header of TOML */
     LILYQ_PROBLEM_NAME_AS_WRITTEN,  /* notation is part of a name (LQ044) */
     LILYQ_PROBLEM_SUM_NOT_KNOWN,    /* why a capacity is null in the plan */
-    LILYQ_PROBLEM_OLD_BROKER        /* its version is not supported */
+    LILYQ_PROBLEM_OLD_BROKER,       /* its version is not supported */
+    LILYQ_PROBLEM_LOGIN_DENIED      /* AMQP has denied the user or password */
 };
 
 /* An error or a warning, with its place in the input. */

@@ -7,7 +7,6 @@
 #include "core/json/value.h"
 #include "core/model/names.h"
 
-#include <string.h>
 #include <unistd.h>
 
 enum broker_evidence {
@@ -127,6 +126,14 @@ static const char *last_cause(const struct broker_check *check)
                      : "the API does not show its user this run's connection";
 }
 
+static bool is_login_denied(const struct broker_check *check)
+{
+    const size_t count = check->causes.items.count;
+
+    return count > 0 && lq_diags_at(&check->causes, count - 1)->kind ==
+                            LILYQ_PROBLEM_LOGIN_DENIED;
+}
+
 /* A run that only reads needs no login: the greeting has the cluster's name. */
 static enum lq_status examine_way(struct broker_check *check)
 {
@@ -134,7 +141,7 @@ static enum lq_status examine_way(struct broker_check *check)
     enum lq_status status = look_for_login(check, &name);
 
     if (status == LQ_REFUSED && check->route->lacks_vhost &&
-        check->route->check_writes && strstr(last_cause(check), "(403)")) {
+        check->route->check_writes && is_login_denied(check)) {
         check->evidence = EVIDENCE_NO_LOGIN;
     } else if ((status == LQ_REFUSED || status == LQ_INVALID) &&
                (!check->route->check_writes || check->route->lacks_vhost)) {

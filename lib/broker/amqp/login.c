@@ -16,10 +16,12 @@ static enum lq_status turned_away(struct lq_link *link,
 
     (void)lq_amqp_send(link, 0, AMQP_CONNECTION_CLOSE_OK_METHOD, &ok);
     if (close->reply_code == AMQP_ACCESS_REFUSED) {
-        return lq_amqp_fail(link, LQ_REFUSED,
-                            "the broker does not know this user and password: "
-                            "%s (403)%s",
-                            text, lq_password_hint(&link->connection));
+        (void)lq_amqp_fail(link, LQ_REFUSED,
+                           "the broker does not know this user and password: "
+                           "%s (403)%s",
+                           text, lq_password_hint(&link->connection));
+        lq_diags_classify(link->diags, LILYQ_PROBLEM_LOGIN_DENIED, NULL);
+        return LQ_REFUSED;
     }
     if (close->reply_code == AMQP_NOT_ALLOWED && strstr(text, " limit (")) {
         return lq_amqp_fail(link, LQ_LOST,
