@@ -310,12 +310,14 @@ const char *lq_value_fault(const struct lq_key *key,
         const enum lq_identity fault =
             lq_identity_check(value->text, value->length);
         const char *const rule = lq_identity_rule(fault);
+        const bool forbids =
+            fault != LQ_IDENTITY_EMPTY && fault != LQ_IDENTITY_ENCODING;
 
         return fault == LQ_IDENTITY_LONG
                    ? lq_format(arena, "'%s' must %s, not %zu", key->name, rule,
                                value->length)
                    : lq_format(arena, "'%s' must %s, %s %s", key->name, rule,
-                               lq_has_prefix(rule, "not ") ? "but is" : "not",
+                               forbids ? "but is" : "not",
                                lq_value_found(value, false, arena));
     }
     if (is_string && key->type == LQ_KEY_TEXT) {
