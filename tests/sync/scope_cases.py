@@ -365,7 +365,8 @@ def drops_a_user_without_a_permission_in_the_vhost(test, team):
     less = team.file((JOBS, other), users=("app",))
     broker.api("DELETE", permission)
     team.deploy(test, team.file((JOBS, other), users=("app", "ops")))
-    assert "former versions of the list" in team.deploy(test, less) and team.users() == {"app"}
+    team.deploy(test, less)
+    assert team.users() == {"app"}
     broker.api("PUT", f"users/{team.user('ops')}", {"password": "a-secret", "tags": ""})
     team.deploy(test, less)
     broker.api("PUT", permission, dict.fromkeys(ACCESS, ".*"))

@@ -252,16 +252,6 @@ static enum lq_status update_list(struct lq_owner_job *job,
     if (!is_write(&change)) {
         return LQ_OK;
     }
-    if (target.dropped.count > 0 && !change.may_unbind) {
-        lq_warning(
-            diags, NULL,
-            "former versions of the list of owner '%s' take up space, and "
-            "lilyq "
-            "0.7.0 still reads them: give user '%s' the permissions write and "
-            "read for exchange '%s'",
-            change.owner, job->survey->records.user,
-            lq_list_exchange(change.owner, diags->arena).name);
-    }
     const struct lq_diags before = *diags;
     const bool is_optional =
         !job->wanted->records && target.added.count + target.dropped.count == 0;
