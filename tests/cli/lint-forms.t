@@ -1,7 +1,7 @@
 #!/bin/bash
 #
 # lint finds a hazard however the topology is written: as entries, as definitions
-# or as both. A rule that cannot hold for one form says why in lint/rule.c.
+# or as both. A rule that cannot hold for one form is listed below.
 
 # shellcheck source=tests/http/lib.sh
 . "${BASH_SOURCE[0]%/*}/../http/lib.sh"
@@ -9,12 +9,64 @@
 data=$root/tests/data/lint
 only_api
 
-# The row of each code, from its ONLY_ENTRIES() or ONLY_DEFINITIONS() on.
-declare -A exceptions
-while read -r code rest; do
-    exceptions[$code]=$rest
-done < <(tr -d '\n' <"$root/lib/compare/lint/rule.c" |
-    sed -E 's/ROW\( *"(LQ[0-9]{3})"/\n\1 /g' | grep ^LQ | sed -E 's/ .*ONLY_/ /; t; s/ .*//')
+# The rules that hold for only one form, and why the other cannot have them. A code in the
+# reason is the one that the other form gets in its place.
+declare -A only_in reasons
+while read -r code form reason; do
+    only_in[$code]=$form
+    reasons[$code]=$reason
+done <<'END'
+LQ009 entries     they state no attempts, timeouts or message sizes
+LQ010 entries     they state no attempts, timeouts or message sizes
+LQ011 entries     they state no attempts, timeouts or message sizes
+LQ014 entries     LQ064 reports it
+LQ015 entries     it is about what Lily's consumers do
+LQ017 entries     plan skips the object, and LQ065 says so
+LQ018 entries     it is about a key of an entry
+LQ019 entries     it is about a limit of v2
+LQ020 entries     it is about what Lily's consumers do
+LQ021 entries     it is about a limit of v2
+LQ023 entries     they state no attempts, timeouts or message sizes
+LQ024 entries     it is about what Lily's consumers do
+LQ025 entries     their queues need no bounds, so there is no sum
+LQ026 entries     it is about a key of an entry
+LQ027 entries     it is about a key of an entry
+LQ028 entries     LQ063 reports it
+LQ030 entries     JSON has no comments
+LQ031 entries     JSON has no comments
+LQ033 entries     it is no hazard, but explains the bounds of an entry
+LQ036 entries     each of their bindings is planned
+LQ039 entries     it is no hazard, but explains the bounds of an entry
+LQ041 entries     it is about what Lily's consumers do
+LQ042 entries     it is about what Lily's consumers do
+LQ043 entries     it is about what Lily's consumers do
+LQ046 entries     they are linted without a broker
+LQ047 definitions an entry declares its own dead-letter route
+LQ049 definitions an entry declares its own dead-letter route
+LQ050 definitions only a policy can cause it, which is LQ034
+LQ051 definitions an entry cannot have such an argument or type
+LQ052 definitions only a policy can cause it, which is LQ040
+LQ053 definitions only a policy can cause it, which is LQ034
+LQ054 definitions no file shows consumers; diff has a note
+LQ057 definitions an entry declares its own dead-letter route
+LQ058 definitions an entry cannot have such an argument or type
+LQ059 definitions an entry declares its own dead-letter route
+LQ060 definitions LQ004 reports it
+LQ061 definitions LQ003 reports it
+LQ062 definitions buckets and dead-letter queues are always durable
+LQ063 definitions LQ017 and LQ028 report it
+LQ064 definitions LQ014 reports it
+LQ065 definitions it is about a line of definitions
+LQ066 definitions an entry cannot have such an argument or type
+LQ067 definitions LQ015 reports it
+LQ068 definitions an entry is no stream
+LQ069 definitions an entry cannot have such an argument or type
+LQ071 definitions LQ005 reports it
+LQ072 definitions an entry declares its own dead-letter route
+LQ073 definitions it is about a policy of definitions
+LQ074 definitions an entry binds its own queues
+LQ075 entries     it is about what Lily's consumers do
+END
 
 # codes SEVERITY ARGUMENT...: the codes that lint finds, or "-"; SEVERITY is a pattern.
 codes() {
@@ -47,12 +99,12 @@ for folder in "$data"/LQ*; do
     [[ $code != LQ022 ]] || sed -Ei 's/("x-max-length-bytes": )[0-9]+/\1256/' same.json
     [[ $code != LQ032 ]] || options+=(--ignore LQ001:none)
     found=$(codes . "${options[@]}" same.json "$other")
-    if [[ ${exceptions[$code]} != ENTRIES* ]]; then
+    if [[ ${only_in[$code]-} != entries ]]; then
         has "$found" "$code" 'and in definitions'
-    elif [[ ${exceptions[$code]} =~ LQ[0-9]{3} ]]; then
+    elif [[ ${reasons[$code]} =~ LQ[0-9]{3} ]]; then
         has "$found" "${BASH_REMATCH[0]}" "definitions get ${BASH_REMATCH[0]} in its place"
     else
-        hasnt "$found" "$code" 'its row says why definitions cannot have it'
+        hasnt "$found" "$code" 'it is listed as only for entries'
     fi
 done
 
@@ -149,13 +201,12 @@ LQ070 LQ070 classic p({"alternate-exchange": "gone"}) + {"apply-to": "exchanges"
 LQ056 LQ056 classic p({"max-length": 5}), p({"max-length": 6})
 END
 untested=
-for code in "${!exceptions[@]}"; do
-    [[ -d $data/$code || $tested == *$code* || ${exceptions[$code]} == DEFINITIONS* ]] ||
+rules=$("$lilyq" lint -q -o sarif classic.ini | jq -r '.runs[0].tool.driver.rules[].id')
+for code in $rules; do
+    [[ -d $data/$code || $tested == *$code* || ${only_in[$code]-} == definitions ]] ||
         untested+=" $code"
 done
-is "${#exceptions[@]}$untested" \
-    "$("$lilyq" lint -q -o sarif classic.ini | jq '.runs[0].tool.driver.rules | length')" \
-    'every other row says why entries cannot have it'
+is "${rules:0:5}$untested" LQ001 'every other rule is listed as only for definitions'
 
 # --- two entries, either of which is written as definitions -----------------------
 

@@ -111,10 +111,7 @@ struct lq_lint_rule {
     enum lq_behaviour without; /* or, if set, that do not yet do this */
     const char *happens;       /* one sentence, no full stop */
     const char *advice;        /* likewise */
-    /* Why the objects of that form never have it; NULL: they can. A code in
-       the text is the one that they get in its place. */
-    const char *not_in_entries;
-    const char *not_in_definitions;
+    bool only_definitions;     /* the objects of an entry never have it */
 };
 
 /* The row of a code. */
@@ -223,6 +220,7 @@ struct lq_lint_finding {
     const char *vhost;         /* in a report on several; or NULL */
     const char *external;      /* without `queue`: what '--ignore' may name */
     struct lq_lint_identity identity;
+    bool skips_winners; /* it says that not each winner of a tie was checked */
     /* The section that it is about, whose comments may accept it; or NULL. */
     const struct lq_route_section *section;
 };

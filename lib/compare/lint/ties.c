@@ -371,6 +371,7 @@ enum lq_status lq_lint_under_ties(const struct lq_tie_lint *lint,
             .severity = LILYQ_SEVERITY_WARNING,
             .place.file = out->file,
             .field = LQ_FIELD_COUNT,
+            .skips_winners = true,
             .text = LQ_TOO_MANY_WINNERS,
             .advice = LQ_END_TIES,
             .reason = lq_accepted_find(lint->accepted, LQ_LINT_UNKNOWN, "")};

@@ -120,7 +120,7 @@ static const char *skipped_winners(const struct lq_lint_report *report)
     for (size_t i = 0; i < report->findings.count; ++i) {
         const struct lq_lint_finding *const at = lq_lint_at(report, i);
 
-        if (!at->reason && lq_str_equal(at->text, LQ_TOO_MANY_WINNERS)) {
+        if (!at->reason && at->skips_winners) {
             return "errors may be missing: " LQ_TOO_MANY_WINNERS;
         }
     }

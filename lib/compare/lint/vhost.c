@@ -224,7 +224,7 @@ static void add_finding(struct lq_vhost_lint *lint,
     if (code == LQ_LINT_DELIVERY_LIMIT_DROPS && finding.identity.cause) {
         finding.advice = "use 65535, or leave the limit out until the upgrade";
     }
-    if (finding.logical && !lq_lint_rule(code)->not_in_entries) {
+    if (finding.logical && !lq_lint_rule(code)->only_definitions) {
         finding.member = node->queue->name;
         lq_array_add(&lint->shared, &finding, lint->graph->arena);
     } else if (!finding.logical && (queue || !lint->input)) {
