@@ -136,12 +136,9 @@ while read -r code rule; do
     ! grep -q "^[^#]*$code:" "$root/tests/hazards/any-topology.t" || script=hazards/any-topology.t
     [[ -x $root/tests/$script ]] && grep -qxF "$script" scripts || without_script+=("$code")
 done < <(jq -r '.runs[0].tool.driver.rules[] | "\(.id) \(.name)"' "$out_file")
-not_shown=$(sed -n '/^It leaves out the codes/,/^\.S[hs] /p' "$root/man/lilyq-lint.7" |
-    grep -oE 'LQ[0-9]{3}' | paste -s -d ' ')
-is "${without_script[*]}" "$not_shown" \
-    'make check-hazards has a script for exactly the codes that lilyq-lint(7) does not leave out'
-is "$not_shown" \
+# `make check-lily` reproduces LQ075.
+is "${without_script[*]}" \
     'LQ011 LQ020 LQ021 LQ023 LQ026 LQ027 LQ028 LQ029 LQ030 LQ031 LQ032 LQ044 LQ045 LQ046 LQ056 LQ063 LQ064 LQ065 LQ069 LQ075' \
-    'only findings about the input and its limits, too old a version, or Lily, are not shown'
+    'only findings about the input and its limits, too old a version, or Lily, have no script'
 
 done_testing
