@@ -1,4 +1,7 @@
-/* Applications that use a queue, although the broker counts no consumer. */
+/*
+ * Applications that use a queue, although the broker counts no consumer. A
+ * poller is one that takes its messages with basic.get.
+ */
 #ifndef LQ_MIGRATE_POLLERS_H
 #define LQ_MIGRATE_POLLERS_H
 

@@ -4,6 +4,9 @@
  * ends, so it also releases them if this process is killed. It is never sent a
  * signal, since that could end it before it has released them. For the same
  * reason it runs in a session of its own, which Ctrl-C does not reach.
+ *
+ * An object counts as missing if lilyq has deleted it, or may have, and has not
+ * declared it again.
  */
 #ifndef LQ_STEPS_HOLD_H
 #define LQ_STEPS_HOLD_H

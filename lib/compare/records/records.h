@@ -7,6 +7,9 @@
  * and each vhost, writes the early records, declares the topologies, and
  * writes the late ones. No text or JSON made here contains a secret, except
  * with LQ_LOGINS_ALL.
+ *
+ * A reference is a secret that is written as ${env:NAME}. A template is a
+ * placeholder of another tool, such as {{ name }}.
  */
 
 #ifndef LQ_RECORDS_RECORDS_H

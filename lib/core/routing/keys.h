@@ -22,7 +22,10 @@ struct lq_array lq_waiting_keys(const struct lq_queue_graph *graph,
 struct lq_array lq_queue_keys(const struct lq_queue_graph *graph,
                               const struct lq_queue_node *node);
 
-/* For graph.c: sets the `former_keys` of the nodes. */
+/*
+ * For graph.c: sets the `former_keys` of the nodes. A former key is a routing
+ * key that a queue has lost, but that its waiting messages may still have.
+ */
 void lq_graph_add_former_keys(const struct lq_queue_graph *graph);
 
 /* Whether a binding has the very key of some queue's dead letters. */

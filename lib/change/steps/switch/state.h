@@ -1,6 +1,9 @@
 /*
  * The states of a switch. The table in decide.c has the rules of each, and the
  * name that -v prints for it. The timings are at the top of that file.
+ *
+ * The trial is the wait for consumers on the new queues. If none come, the
+ * switch takes the way back, which restores the former queues.
  */
 #ifndef LQ_STEPS_SWITCH_STATE_H
 #define LQ_STEPS_SWITCH_STATE_H
