@@ -7,6 +7,9 @@
 #
 # With seeds it plays only their pairs. EDITS chooses among the names that -l prints, and
 # LILYQ names another program to test. VECTORS names vectors.c linked with another library.
+#
+# vectors.c prints what lilyq_command_at() gives. Of an edit and its revert, one follows these
+# vectors and the other the printed command. Dry runs check the deletion limit in both.
 
 # shellcheck source=tests/broker/lib.sh
 . "${BASH_SOURCE[0]%/*}/../broker/lib.sh"

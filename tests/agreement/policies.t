@@ -2,6 +2,7 @@
 #
 # One run makes each edit of POLICY_EDITS in table.py, or the same command finishes it after
 # a kill at a policy write. No dead letter is lost.
+# These edits create or end the policies of an entry, while dead letters wait.
 #
 #     [ALL=1] [EDITS=REGEX] tests/agreement/policies.t [-l] [-v] [-j JOBS]
 #

@@ -2,6 +2,8 @@
 #
 # `sync --live` replaces a queue under real clients; see live/clients.py.
 # `make check-frameworks` installs them.
+# Each application must handle every message. The output is the source of the table
+# in lilyq-live(7).
 #
 #     tests/frameworks/live.t [-v] [PATTERN...]
 #
