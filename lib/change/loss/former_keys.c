@@ -110,10 +110,13 @@ static bool moves_whole(const struct key_search *search,
     return false;
 }
 
-/* Lists a struct lq_key_move for each queue that takes keys of `former` over.
+/*
+ * Lists a struct lq_key_move for each queue that takes keys of `former` over.
+ * The first queue that does so by a wider pattern goes to `*wider_queue`.
  */
 static struct lq_array list_moves(const struct key_search *search,
-                                  const struct lq_live_binding *former)
+                                  const struct lq_live_binding *former,
+                                  const char **wider_queue)
 {
     const struct lq_queue_graph *const after = search->keys.after;
     const char *const new_name =
@@ -141,12 +144,15 @@ static struct lq_array list_moves(const struct key_search *search,
         }
         const struct lq_array names = list_queues(after, at);
 
-        move.is_doubtful =
-            lq_pattern_is_wider(move.added.text, move.former.text);
         for (size_t k = 0; k < names.count; ++k) {
             move.queue = lq_array_pointer(&names, k);
-            if (!has_all_keys(&search->keys, former, move.queue)) {
+            if (has_all_keys(&search->keys, former, move.queue)) {
+                continue;
+            }
+            if (!lq_pattern_is_wider(move.added.text, move.former.text)) {
                 lq_array_add(&moves, &move, after->arena);
+            } else if (!*wider_queue) {
+                *wider_queue = move.queue;
             }
         }
     }
@@ -187,7 +193,8 @@ static void add_binding(struct key_search *search,
         lq_binding_keys(keys->before->router, binding);
     const struct lq_binding *const planned =
         lq_planned_binding_of(binding, arena);
-    const struct lq_array moves = list_moves(search, binding);
+    const char *wider_queue = NULL;
+    const struct lq_array moves = list_moves(search, binding, &wider_queue);
     const struct lq_routing will =
         lq_router_route_fully(keys->after->router, binding->source, key);
     bool may_lose = false;
@@ -197,11 +204,9 @@ static void add_binding(struct key_search *search,
     }
     for (size_t i = 0; i < names.count; ++i) {
         const char *const name = lq_array_pointer(&names, i);
-        const struct lq_rekeyed_queue queue = {name,
-                                               name_in_service(search, name),
-                                               binding,
-                                               {.item_size = moves.item_size},
-                                               keys->first};
+        const struct lq_rekeyed_queue queue = {
+            name, name_in_service(search, name), binding,
+            .moves.item_size = moves.item_size, .next = keys->first};
 
         if (!queue.new_name ||
             lq_routing_reaches(will, queue.new_name) == LQ_MATCH_YES) {
@@ -220,6 +225,9 @@ static void add_binding(struct key_search *search,
         }
         for (size_t k = 0; k < moves.count; ++k) {
             lq_array_add(&kept->moves, lq_array_at(&moves, k), arena);
+        }
+        if (!kept->wider_queue) {
+            kept->wider_queue = wider_queue;
         }
         may_lose = true;
     }
@@ -447,7 +455,7 @@ static bool loses(const struct lq_queue_graph *after,
     for (size_t i = 0; i < queue->moves.count; ++i) {
         const struct lq_key_move *const move = lq_array_at(&queue->moves, i);
 
-        if (move->is_doubtful || !has_passed(after, move->exchange)) {
+        if (!has_passed(after, move->exchange)) {
             continue;
         }
         if (lq_key_may_be(move->former, routed->key) &&
@@ -527,18 +535,6 @@ lq_former_keys_judge(const struct lq_former_keys *keys,
 
         if (has_got && loses(keys->after, &routed, at)) {
             return at;
-        }
-    }
-    return NULL;
-}
-
-const char *lq_doubtful_taker(const struct lq_rekeyed_queue *queue)
-{
-    for (size_t i = 0; i < queue->moves.count; ++i) {
-        const struct lq_key_move *const move = lq_array_at(&queue->moves, i);
-
-        if (move->is_doubtful) {
-            return move->queue;
         }
     }
     return NULL;

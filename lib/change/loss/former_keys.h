@@ -14,8 +14,6 @@ struct lq_key_move {
     struct lq_routing_key former; /* the keys of the replaced binding */
     struct lq_routing_key added;  /* those of the new binding */
     const char *queue;            /* that gets them after the run */
-    /* The new pattern is wider, so it may be only a further subscription. */
-    bool is_doubtful;
 };
 
 /* A queue that may lose messages with a replaced binding. */
@@ -26,6 +24,9 @@ struct lq_rekeyed_queue {
     const struct lq_live_binding *binding;
     struct lq_array moves; /* struct lq_key_move, of all such bindings */
     const struct lq_rekeyed_queue *next;
+    /* A queue whose new pattern is wider than such a binding's; or NULL. That
+       pattern may be only a further subscription, so `moves` lacks it. */
+    const char *wider_queue;
 };
 
 struct lq_former_keys {
@@ -55,8 +56,5 @@ struct lq_former_keys lq_former_keys_find(const struct lq_vhost_change *change,
 const struct lq_rekeyed_queue *
 lq_former_keys_judge(const struct lq_former_keys *keys,
                      const struct lq_message *message);
-
-/* The queue of a doubtful move of one of a queue's keys; or NULL. */
-const char *lq_doubtful_taker(const struct lq_rekeyed_queue *queue);
 
 #endif

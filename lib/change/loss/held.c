@@ -163,8 +163,10 @@ static enum lq_status measure(const struct room_count *count,
     return status;
 }
 
-static void refuse(const struct lq_room_need *need, struct lq_room_use use,
-                   struct lq_diags *diags, struct lq_array *losses)
+/* Adds the error for a target that is too full, and returns it as a loss. */
+static struct lq_message_loss refuse_target(const struct lq_room_need *need,
+                                            struct lq_room_use use,
+                                            struct lq_diags *diags)
 {
     struct lq_arena *const arena = diags->arena;
     const char *const source = need->source->queue->name;
@@ -173,26 +175,25 @@ static void refuse(const struct lq_room_need *need, struct lq_room_use use,
     struct lq_message_loss loss = {LQ_LOSS_SETTING, source,
                                    .cause = need->cause};
 
-    if (need->is_awaited) {
-        loss.refusal = lq_format(
-            arena,
-            "queue '%s' would not get empty: queue '%s' has %s, and no room "
-            "for %s on the way there",
-            use.sender, target, has,
-            lq_counted(arena, use.arriving, "more message"));
-    } else {
+    if (!need->is_awaited) {
         loss.refusal = lq_format(
             arena,
             "dead-letter queue '%s' is full with %s, so with at-least-once, "
             "queue '%s' would hold its dead letters until it refuses "
             "publishers",
             target, has, source);
-    }
-    if (!need->is_awaited) {
         lq_error(diags, NULL, "%s", loss.refusal);
         lq_way_out(diags, "replay or discard messages with 'lilyq dlq'");
         lq_way_out(diags, "raise its limit and run 'lilyq sync'");
-    } else if (use.held > use.messages / 2) {
+        return loss;
+    }
+    loss.refusal = lq_format(
+        arena,
+        "queue '%s' would not get empty: queue '%s' has %s, and no room "
+        "for %s on the way there",
+        use.sender, target, has,
+        lq_counted(arena, use.arriving, "more message"));
+    if (use.held > use.messages / 2) {
         lq_error(
             diags, NULL,
             "%s; first make room in its dead-letter queue, with 'lilyq dlq'",
@@ -203,7 +204,7 @@ static void refuse(const struct lq_room_need *need, struct lq_room_use use,
         lq_way_out(diags,
                    "sync the former files with a higher limit for that queue");
     }
-    lq_array_add(losses, &loss, arena);
+    return loss;
 }
 
 enum lq_status lq_refuse_full_targets(struct lq_session *session,
@@ -256,7 +257,10 @@ enum lq_status lq_refuse_full_targets(struct lq_session *session,
             status = measure(&count, need, &use);
         }
         if (status == LQ_OK && lq_room_is_lacking(need, use)) {
-            refuse(need, use, session->diags, losses);
+            const struct lq_message_loss loss =
+                refuse_target(need, use, session->diags);
+
+            lq_array_add(losses, &loss, session->diags->arena);
         }
     }
     return status;

@@ -9,7 +9,7 @@
 
 #include "core/base/text.h"
 #include "core/policy/during.h"
-#include "core/policy/own_policies.h"
+#include "core/policy/own_names.h"
 #include "core/policy/transition.h"
 #include "core/routing/purpose.h"
 #include "core/state/owners.h"

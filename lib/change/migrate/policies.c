@@ -2,7 +2,6 @@
 
 #include "core/base/text.h"
 #include "core/policy/during.h"
-#include "core/policy/own_policies.h"
 #include "core/policy/replaceable.h"
 #include "core/policy/risk.h"
 

@@ -2,7 +2,6 @@
 
 #include "broker/read/status.h"
 #include "broker/url.h"
-#include "change/steps/publishers.h"
 #include "messages/transfer/depth.h"
 
 /* In which the count of a queue must change to show that it is in use now. */
@@ -16,22 +15,40 @@ struct used_queue {
     bool has_idle_poller; /* who has found it empty */
 };
 
+/*
+ * Whether a counter has grown lately. The `history` ends up to 5 s before the
+ * `latest` totals, and the present rate is 0 whenever a channel reports late.
+ */
+static bool is_recent(const json_t *latest, const json_t *history,
+                      const char *counter, struct lq_arena *arena)
+{
+    double average = 0;
+
+    (void)json_unpack(json_object_get(history, "message_stats"), "{s{sF}}",
+                      lq_format(arena, "%s_details", counter), "avg_rate",
+                      &average);
+    return average > 0 || lq_message_total(latest, counter) >
+                              lq_message_total(history, counter);
+}
+
 static enum lq_status find_polling(struct lq_session *session,
                                    const json_t *latest, struct used_queue *out)
 {
     struct lq_arena *const arena = session->diags->arena;
     json_t *history = NULL;
-    const enum lq_status status = lq_queue_history(
-        session, out->item->planned[LQ_ORIGINAL]->name, &history);
+    const enum lq_status status = lq_management_json(
+        session->management,
+        lq_format(arena, "queues/%s/%s?msg_rates_age=30&msg_rates_incr=5",
+                  lq_url_encode(arena, session->client->vhost),
+                  lq_url_encode(arena, out->item->planned[LQ_ORIGINAL]->name)),
+        LQ_JSON_IF_ANY, &history);
 
     /* whoever empties a queue by hand finds it empty once */
-    out->has_idle_poller =
-        lq_message_total(latest, "get_empty") > 1 &&
-        lq_counter_is_recent(latest, history, "get_empty", arena);
-    out->was_polled =
-        out->has_idle_poller ||
-        lq_counter_is_recent(latest, history, "get", arena) ||
-        lq_counter_is_recent(latest, history, "get_no_ack", arena);
+    out->has_idle_poller = lq_message_total(latest, "get_empty") > 1 &&
+                           is_recent(latest, history, "get_empty", arena);
+    out->was_polled = out->has_idle_poller ||
+                      is_recent(latest, history, "get", arena) ||
+                      is_recent(latest, history, "get_no_ack", arena);
     return status;
 }
 

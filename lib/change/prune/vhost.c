@@ -10,7 +10,6 @@
 #include "change/steps/deployed.h"
 #include "change/steps/replicas.h"
 #include "compare/findings/unfinished.h"
-#include "core/base/text.h"
 #include "core/model/removal.h"
 #include "core/policy/during.h"
 #include "core/policy/pcre.h"

@@ -123,28 +123,3 @@ enum lq_status lq_mark_only_routed(struct lq_session *session,
     }
     return status;
 }
-
-enum lq_status lq_queue_history(struct lq_session *session, const char *queue,
-                                json_t **out)
-{
-    struct lq_arena *const arena = session->diags->arena;
-
-    return lq_management_json(
-        session->management,
-        lq_format(arena, "queues/%s/%s?msg_rates_age=30&msg_rates_incr=5",
-                  lq_url_encode(arena, session->client->vhost),
-                  lq_url_encode(arena, queue)),
-        LQ_JSON_IF_ANY, out);
-}
-
-bool lq_counter_is_recent(const json_t *latest, const json_t *history,
-                          const char *counter, struct lq_arena *arena)
-{
-    double average = 0;
-
-    (void)json_unpack(json_object_get(history, "message_stats"), "{s{sF}}",
-                      lq_format(arena, "%s_details", counter), "avg_rate",
-                      &average);
-    return average > 0 || lq_message_total(latest, counter) >
-                              lq_message_total(history, counter);
-}

@@ -21,15 +21,4 @@ lq_closings_find_publishers(struct lq_session *session,
 enum lq_status lq_mark_only_routed(struct lq_session *session,
                                    const struct lq_steps *steps) LQ_CHECK;
 
-/* Reads the rates of a queue in the last 30 s; `*out` may be NULL. The same. */
-enum lq_status lq_queue_history(struct lq_session *session, const char *queue,
-                                json_t **out) LQ_CHECK;
-
-/*
- * Whether a counter has grown lately. The `history` ends up to 5 s before the
- * `latest` totals, and the present rate is 0 whenever a channel reports late.
- */
-bool lq_counter_is_recent(const json_t *latest, const json_t *history,
-                          const char *counter, struct lq_arena *arena);
-
 #endif

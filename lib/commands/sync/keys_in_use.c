@@ -25,14 +25,7 @@ static bool lacks_binding(const struct lq_former_keys *keys,
     for (const struct lq_live_binding *at =
              lq_live_bindings_to(keys->after->live, queue->new_name);
          at; at = at->next) {
-        const struct lq_live_binding *old =
-            lq_live_bindings_to(keys->before->live, queue->name);
-
-        while (old && !(lq_str_equal(old->source, at->source) &&
-                        lq_str_equal(old->routing_key, at->routing_key))) {
-            old = old->next;
-        }
-        if (!old) {
+        if (!lq_is_bound_like(keys->before->live, queue->name, at)) {
             return true;
         }
     }
@@ -68,14 +61,12 @@ static void advise_on_key(const struct lq_steps_run *run,
                           const struct lq_former_keys *keys,
                           const struct lq_rekeyed_queue *queue)
 {
-    const char *const taker = lq_doubtful_taker(queue);
-
     /* migrate would take that pattern for a moved key, and refuse too */
-    if (taker) {
+    if (queue->wider_queue) {
         lq_way_out(run->diags,
                    "the new pattern of queue '%s' matches that key too, so "
                    "deploy the changes of the two queues one after the other",
-                   taker);
+                   queue->wider_queue);
     } else if (lacks_binding(keys, queue)) {
         lq_way_out(run->diags,
                    "%s, which keeps both keys, and sync once all publishers "

@@ -7,7 +7,6 @@
 #include "change/steps/routing.h"
 #include "compare/lint/introduced.h"
 #include "core/base/scratch.h"
-#include "core/base/text.h"
 
 /* Refuses the unbinds with which Khepri would end the routing of a kept
  * binding. */

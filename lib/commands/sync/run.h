@@ -211,6 +211,10 @@ enum lq_status lq_run_check_keys(struct lq_steps_run *run,
                                  const struct lq_prediction *prediction,
                                  const char **used) LQ_CHECK;
 
+/* unbound.c: whether a queue is bound with the source and key of `binding`. */
+bool lq_is_bound_like(const struct lq_live *live, const char *queue,
+                      const struct lq_live_binding *binding);
+
 /*
  * unbound.c: adds the risks of the unbinds in one vhost, except those of the
  * queue `refused`, which may be NULL.

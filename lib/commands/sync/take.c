@@ -7,7 +7,6 @@
 #include "change/prune/records.h"
 #include "change/prune/vhost.h"
 #include "compare/findings/unfinished.h"
-#include "core/base/text.h"
 #include "messages/transfer/poll.h"
 #include "output/steps.h"
 
@@ -104,14 +103,10 @@ static enum lq_status check_again(struct lq_steps_run *run,
     if (status != LQ_OK || run->refused) {
         return status == LQ_OK ? LQ_REFUSED : status;
     }
-    if (part) {
-        writes.items.count = 0;
-        lq_steps_add_all(&writes, &part->steps, arena);
-    }
     if (has_records) {
         lq_changes_note_records(&found, &run->survey.live);
     }
-    lq_changes_find(&found, &writes);
+    lq_changes_find(&found, part ? &part->steps : &writes);
     return lq_arena_status(arena,
                            lq_changes_require(&found, &run->plan.changes,
                                               "the run began", run->diags));

@@ -6,6 +6,19 @@
 #include "core/base/text.h"
 #include "core/state/planned.h"
 
+bool lq_is_bound_like(const struct lq_live *live, const char *queue,
+                      const struct lq_live_binding *binding)
+{
+    for (const struct lq_live_binding *at = lq_live_bindings_to(live, queue);
+         at; at = at->next) {
+        if (lq_str_equal(at->source, binding->source) &&
+            lq_str_equal(at->routing_key, binding->routing_key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * Whether the bindings that still match some keys are all of other queues, and
  * not new. A binding that narrows or splits a pattern may miss a key by
@@ -16,14 +29,9 @@ static bool is_left_to_others(struct lq_routing will, const char *queue,
 {
     for (size_t i = 0; i < will.count; ++i) {
         const struct lq_live_binding *const at = will.items[i].binding;
-        const struct lq_live_binding *old =
-            lq_live_bindings_to(before, at->destination);
 
-        while (old && !(lq_str_equal(old->source, at->source) &&
-                        lq_str_equal(old->routing_key, at->routing_key))) {
-            old = old->next;
-        }
-        if (!old || lq_str_equal(at->destination, queue)) {
+        if (!lq_is_bound_like(before, at->destination, at) ||
+            lq_str_equal(at->destination, queue)) {
             return false;
         }
     }

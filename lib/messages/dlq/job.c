@@ -420,9 +420,9 @@ static enum lq_status open_queue(struct lq_dlq_job *job)
     }
     if (status == LQ_OK && job->verb != LQ_VERB_RESTORE) {
         status = lq_reading_find_delayed(session, &job->queue, &(uint64_t){0});
-    }
-    if (status == LQ_OK && job->verb != LQ_VERB_RESTORE) {
-        status = lq_reading_warn_of_held(session, job->queue.name);
+        if (status == LQ_OK) {
+            status = lq_reading_warn_of_held(session, job->queue.name);
+        }
     }
     job->report->waiting = (size_t)job->queue.stats.ready;
     return status;

@@ -10,7 +10,7 @@
 #include <inttypes.h>
 
 /* A publisher chooses a delivery time freely, so only a near one is awaited. */
-#define PATIENCE_MILLIS 30000
+#define DEFAULT_WAIT_MILLIS 30000
 /* For the statistics to show what the totals have shown. */
 #define STATISTICS_MILLIS 15000
 #define DAY_MILLIS UINT64_C(86400000)
@@ -38,13 +38,15 @@ static uint64_t due_in(uint64_t due_at)
     return due_at - lq_min(due_at, (uint64_t)lq_unix_millis());
 }
 
-uint64_t lq_delayed_patience(const struct lq_queue_limits *limits,
+/* How long a run waits for delayed messages in a queue with these limits. */
+static uint64_t longest_wait(const struct lq_queue_limits *limits,
                              uint64_t drain_millis)
 {
     if (drain_millis > 0) {
         return drain_millis;
     }
-    return limits->has_delayed_retry ? LQ_HELD_LETTER_MILLIS : PATIENCE_MILLIS;
+    return limits->has_delayed_retry ? LQ_HELD_LETTER_MILLIS
+                                     : DEFAULT_WAIT_MILLIS;
 }
 
 enum lq_delayed_verdict lq_delayed_judge(const struct lq_delayed_query *query,
@@ -73,8 +75,7 @@ enum lq_delayed_verdict lq_delayed_judge(const struct lq_delayed_query *query,
         return LQ_DELAYED_OPEN;
     }
     if (stats->delayed > 0 &&
-        stats->due_in_millis >
-            lq_delayed_patience(limits, query->drain_millis)) {
+        stats->due_in_millis > longest_wait(limits, query->drain_millis)) {
         return LQ_DELAYED_TOO_LATE;
     }
     /* the counts of a busy queue never agree, but its statistics are there */
@@ -179,7 +180,7 @@ enum lq_status lq_delayed_check_move(struct lq_session *session,
 
     if (due_at == 0 || !limits->quorum ||
         !lq_broker_does(session->version, LQ_DOES_DELIVERY_TIME) ||
-        due_in((uint64_t)due_at) <= lq_delayed_patience(limits, drain_millis)) {
+        due_in((uint64_t)due_at) <= longest_wait(limits, drain_millis)) {
         return LQ_OK;
     }
     return lq_session_refuse(

@@ -15,13 +15,6 @@
 /* The header's time as lq_unix_millis(); 0 if the broker would ignore it. */
 int64_t lq_delivery_time(const struct lq_message *message);
 
-/*
- * How long a run waits for delayed messages in a queue with these limits.
- * `drain_millis` is '--drain-timeout', or 0.
- */
-uint64_t lq_delayed_patience(const struct lq_queue_limits *limits,
-                             uint64_t drain_millis);
-
 /* What the statistics say about the held messages of a queue. */
 struct lq_held_stats {
     uint64_t dead_letters;
@@ -33,7 +26,7 @@ struct lq_held_stats {
 struct lq_delayed_query {
     const struct lq_depth *depth;
     const struct lq_queue_limits *limits;
-    uint64_t drain_millis; /* as above */
+    uint64_t drain_millis; /* '--drain-timeout', or 0 */
     bool is_lenient; /* a refusal would cause a rollback, or is not wanted */
 };
 
