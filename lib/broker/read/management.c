@@ -243,10 +243,14 @@ static bool receive_early(struct api *api, const struct question *question)
     struct lq_diags unheard;
 
     lq_diags_init(&unheard, api->diags->arena);
-    return api->status == LQ_OK && api->early == question &&
-           lq_management_receive(api->management, path_of(api, question),
-                                 &response) &&
-           response.status == 200 &&
+    if (api->status != LQ_OK || api->early != question) {
+        return false;
+    }
+    if (!lq_management_receive(api->management, path_of(api, question),
+                               &response)) {
+        return false;
+    }
+    return response.status == 200 &&
            lq_live_read(api->live, question->document,
                         &(struct lq_json_source){response.url, response.body,
                                                  response.length},

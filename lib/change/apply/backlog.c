@@ -43,15 +43,15 @@ static struct uri_target target_of(const struct lq_client *client,
                              &ignored, &peer) != LQ_OK) {
         return (struct uri_target){"", false, NULL};
     }
-    if (peer.host && !peer.username) {
-        peer.username = "guest";
+    if (!peer.host) {
+        return (struct uri_target){peer.vhost, true, peer.username};
     }
-    return (struct uri_target){
-        peer.vhost,
-        !peer.host ||
-            (lq_str_equal_or_null(peer.host, client->route.ways->host) &&
-             peer.port == client->route.ways->port),
-        peer.username};
+    const bool is_here =
+        lq_str_equal_or_null(peer.host, client->route.ways->host) &&
+        peer.port == client->route.ways->port;
+
+    return (struct uri_target){peer.vhost, is_here,
+                               peer.username ? peer.username : "guest"};
 }
 
 /* The totals of a quorum queue are seconds old, so its 0 proves nothing. */

@@ -261,8 +261,10 @@ static int compare_handovers(const void *left, const void *right)
     if (a->replaced->priority < b->replaced->priority) {
         return -1;
     }
-    return a->replaced->priority > b->replaced->priority ? 1
-                                                         : (a > b) - (a < b);
+    if (a->replaced->priority > b->replaced->priority) {
+        return 1;
+    }
+    return (a > b) - (a < b);
 }
 
 /* Deletes the least priority first, so that no other copy comes into force. */
@@ -326,10 +328,12 @@ static enum lq_status write_at(struct lq_policy_job *job, size_t position,
  */
 static bool is_independent(const struct lq_policy_write *write)
 {
-    return !write->is_operator && !write->meets_existing && !write->replaced &&
-           write->awaited.count == 0 &&
-           write->wanted->kind != LQ_POLICY_DEFINED &&
-           write->wanted->kind != LQ_POLICY_MAIN;
+    if (write->is_operator || write->wanted->kind == LQ_POLICY_DEFINED ||
+        write->wanted->kind == LQ_POLICY_MAIN) {
+        return false;
+    }
+    return !write->meets_existing && !write->replaced &&
+           write->awaited.count == 0;
 }
 
 /*
@@ -346,17 +350,21 @@ static size_t write_together(struct lq_policy_job *job,
     size_t count = 0;
     size_t accepted = 0;
 
-    for (; count < LQ_EARLY_REQUESTS && range.first + count < range.end &&
-           is_independent(job->order.writes[range.first + count]);
-         ++count) {
-        const struct lq_policy *const policy =
-            job->order.writes[range.first + count]->wanted;
+    while (count < LQ_EARLY_REQUESTS && range.first + count < range.end) {
+        const struct lq_policy_write *const write =
+            job->order.writes[range.first + count];
 
-        paths[count] = path_of(job, policy->name);
-        bodies[count] = body_of(job, policy);
+        if (!is_independent(write)) {
+            break;
+        }
+        paths[count] = path_of(job, write->wanted->name);
+        bodies[count] = body_of(job, write->wanted);
+        ++count;
     }
-    if (count < 2 || lq_client_is_stopped(job->client) ||
-        !lq_management_send_puts(management, paths, bodies, count)) {
+    if (count < 2 || lq_client_is_stopped(job->client)) {
+        return 0;
+    }
+    if (!lq_management_send_puts(management, paths, bodies, count)) {
         return 0;
     }
     for (size_t i = 0; i < count; ++i) {
@@ -413,11 +421,11 @@ static enum lq_status write_in_order(struct lq_policy_job *job,
 
     for (size_t next = range.first; next < range.end && status == LQ_OK;) {
         const uint64_t began = lq_now_millis();
-        size_t made =
-            is_quick && range.end - range.first >= MANY_WRITES
-                ? write_together(job, (struct write_range){next, range.end})
-                : 0;
+        size_t made = 0;
 
+        if (is_quick && range.end - range.first >= MANY_WRITES) {
+            made = write_together(job, (struct write_range){next, range.end});
+        }
         if (made == 0) {
             status = write_at(job, next, errors);
             made = 1;

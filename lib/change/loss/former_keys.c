@@ -176,10 +176,10 @@ static const char *name_in_service(const struct key_search *search,
     if (lq_map_get(&search->new_names, name)) {
         name = lq_map_get(&search->new_names, name);
     }
-    const bool is_main = lq_str_equal(lq_name_entry(name, change->arena), name);
-    return is_main && !lq_is_worker_queue(search->keys.after->live, name)
-               ? name
-               : NULL;
+    if (!lq_str_equal(lq_name_entry(name, change->arena), name)) {
+        return NULL; /* a bucket or a dead-letter queue */
+    }
+    return lq_is_worker_queue(search->keys.after->live, name) ? NULL : name;
 }
 
 /* Adds a replaced binding, if a queue may lose messages with it. */
@@ -391,8 +391,10 @@ static bool matches_headers(const struct lq_live_binding *binding,
     for (size_t i = 0; i < binding->arguments.count; ++i) {
         const struct lq_live_argument *const at = &binding->arguments.items[i];
 
-        if (at != match &&
-            (!lq_has_prefix(at->key, "x-") || strstr(mode, "-with-x"))) {
+        if (at == match) {
+            continue;
+        }
+        if (!lq_has_prefix(at->key, "x-") || strstr(mode, "-with-x")) {
             ++compared;
             equal += has_header(message, at);
         }

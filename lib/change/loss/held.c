@@ -43,9 +43,9 @@ struct lq_array lq_room_needs_find(const struct lq_vhost_change *change)
         const struct lq_queue_node *const was = &before->nodes[i];
         const struct lq_waiting *const waiting =
             lq_waiting_in(change, was->queue->name);
-        struct lq_room_need need = {last_node(change, waiting->new_name
-                                                          ? waiting->new_name
-                                                          : was->queue->name),
+        const char *const name =
+            waiting->new_name ? waiting->new_name : was->queue->name;
+        struct lq_room_need need = {last_node(change, name),
                                     .is_awaited = waiting->is_awaited};
 
         if (!need.source || !lq_limits_of(&need.source->facts).at_least_once) {

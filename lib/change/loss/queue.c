@@ -495,10 +495,12 @@ static bool still_asks(const struct loss_search *search, const char *policy,
 {
     const struct lq_ready_policy *const later =
         lq_map_get(&search->after->policies.policies.by_name, policy);
+
+    if (!later) {
+        return false;
+    }
     const struct lq_live_argument *const strategy =
-        later ? lq_live_argument(&later->policy->definition,
-                                 "dead-letter-strategy")
-              : NULL;
+        lq_live_argument(&later->policy->definition, "dead-letter-strategy");
 
     return strategy && lq_str_equal(strategy->text, "at-least-once") &&
            lq_regex_match(later->pattern, queue) == LQ_MATCH_YES;
@@ -514,8 +516,10 @@ static void check_strategy(struct loss_search *search,
         lq_setting_of(&was->facts, strategy).policy;
 
     if (!old || !lq_limits_of(&was->facts).at_least_once ||
-        lq_has_open_tie(&was->facts.in_force) || !lq_queue_is(will, "quorum") ||
-        lq_is_resumed(search, will) ||
+        lq_has_open_tie(&was->facts.in_force)) {
+        return;
+    }
+    if (!lq_queue_is(will, "quorum") || lq_is_resumed(search, will) ||
         !still_asks(search, old->name, will->queue->name)) {
         return;
     }

@@ -7,24 +7,26 @@
 
 static bool leads_to(const struct lq_queue_node *node, const char *queue)
 {
-    const struct lq_queue_edge *edge = node->out;
-
-    while (edge && !lq_str_equal(edge->to->queue->name, queue)) {
-        edge = edge->next_out;
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        if (lq_str_equal(edge->to->queue->name, queue)) {
+            return true;
+        }
     }
-    return edge != NULL;
+    return false;
 }
 
 /* Whether a queue delays the retries of a queue of the files. */
 static bool returns_to_files(const struct lq_topology *plan,
                              const struct lq_queue_node *node)
 {
-    const struct lq_queue_edge *edge = node->out;
-
-    while (edge && !lq_managed_queue(plan, edge->to->queue->name)) {
-        edge = edge->next_out;
+    for (const struct lq_queue_edge *edge = node->out; edge;
+         edge = edge->next_out) {
+        if (lq_managed_queue(plan, edge->to->queue->name)) {
+            return node->purpose == LQ_PURPOSE_WAITING;
+        }
     }
-    return edge && node->purpose == LQ_PURPOSE_WAITING;
+    return false;
 }
 
 /*
@@ -44,12 +46,14 @@ static struct lq_array list_cut_edges(const struct lq_vhost_change *change)
         const struct lq_queue_node *const will =
             lq_graph_node(after, new_name ? new_name : name);
 
-        for (const struct lq_queue_edge *edge = before->nodes[i].out;
-             will && edge; edge = edge->next_out) {
+        if (!will || !lq_managed_queue(change->plan, will->queue->name)) {
+            continue;
+        }
+        for (const struct lq_queue_edge *edge = before->nodes[i].out; edge;
+             edge = edge->next_out) {
             const char *const target = edge->to->queue->name;
 
             if (lq_graph_node(after, target) && !leads_to(will, target) &&
-                lq_managed_queue(change->plan, will->queue->name) &&
                 !returns_to_files(change->plan, edge->from)) {
                 lq_array_add(&edges, &edge, change->arena);
             }
@@ -100,9 +104,11 @@ enum lq_status lq_refuse_cut_readers(struct lq_session *session,
 
         if (!lq_map_get(&neighbours, name) ||
             lq_is_worker_queue(before->live, name) ||
-            lq_queue_removal(plan, LQ_FORGET, before->live->vhost, name) ||
-            lq_map_keep(&asked, name, edge) != edge) {
+            lq_queue_removal(plan, LQ_FORGET, before->live->vhost, name)) {
             continue;
+        }
+        if (lq_map_keep(&asked, name, edge) != edge) {
+            continue; /* one error for each queue */
         }
         const enum lq_status status =
             has_consumers(session, edge->to, &is_consumed);

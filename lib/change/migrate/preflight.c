@@ -581,13 +581,16 @@ static const struct lq_replaced *emptied_by(const struct lq_flows *flows,
     for (size_t i = 0; !item && backlog->is_deleted && i < items->count; ++i) {
         const struct lq_replaced *const at = lq_array_pointer(items, i);
 
-        item = lq_old_queue(at) == backlog->queue ? at : NULL; /* a rename */
+        if (lq_old_queue(at) == backlog->queue) {
+            item = at; /* a rename */
+        }
     }
-    if (!item || lq_old_queue(item) != backlog->queue ||
-        (item->live[LQ_TEMPORARY] && !item->renames)) {
+    if (!item || lq_old_queue(item) != backlog->queue) {
         return NULL;
     }
-    return item;
+    const bool resumes = item->live[LQ_TEMPORARY] && !item->renames;
+
+    return resumes ? NULL : item;
 }
 
 /* Whether a count that is too low lets the run push messages out of a queue. */

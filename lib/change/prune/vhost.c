@@ -62,9 +62,10 @@ static enum lq_status count_messages(struct lq_session *session,
     enum lq_status status = lq_depth_count(session, depths, list->count, false);
     bool may_hide = false;
 
-    for (size_t i = 0; i < list->count; ++i) {
-        may_hide |= !depths[i].fresh && depths[i].total.value == 0 &&
-                    unplanned && lq_map_get(unplanned, queues[i]->name);
+    for (size_t i = 0; unplanned && i < list->count; ++i) {
+        if (lq_map_get(unplanned, queues[i]->name)) {
+            may_hide |= !depths[i].fresh && depths[i].total.value == 0;
+        }
     }
     if (status == LQ_OK && may_hide &&
         lq_broker_does(session->version, LQ_DOES_DELIVERY_TIME)) {
@@ -240,9 +241,11 @@ static enum lq_status check_entries(struct lq_session *session,
             lq_map_keep(&deleted, step->name, step);
         }
     }
-    if (deleted.count == 0 || entries->logical_count == 0 ||
-        !(about->policies ||
-          entries->logicals->entry->deployment.has_policies)) {
+    if (deleted.count == 0 || entries->logical_count == 0) {
+        return lq_arena_status(arena, LQ_OK);
+    }
+    if (!about->policies &&
+        !entries->logicals->entry->deployment.has_policies) {
         return lq_arena_status(arena, LQ_OK);
     }
     const struct lq_live after =
@@ -250,14 +253,15 @@ static enum lq_status check_entries(struct lq_session *session,
     const char *const queue =
         lq_find_newly_unprotected(entries, 0, about->live, &after, arena);
 
-    return queue
-               ? lq_session_refuse(
-                     session,
-                     "queue '%s' has lilyq's settings only from a policy that "
-                     "would be deleted: 'lilyq sync' without '--only' first "
-                     "sets lilyq's own policies",
-                     queue)
-               : lq_arena_status(arena, LQ_OK);
+    if (!queue) {
+        return lq_arena_status(arena, LQ_OK);
+    }
+    return lq_session_refuse(
+        session,
+        "queue '%s' has lilyq's settings only from a policy that "
+        "would be deleted: 'lilyq sync' without '--only' first "
+        "sets lilyq's own policies",
+        queue);
 }
 
 /*

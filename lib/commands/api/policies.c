@@ -12,10 +12,13 @@ static const struct lq_topology *plan_for_policies(struct lilyq *run)
     struct lq_diags unheard;
 
     lq_diags_init(&unheard, &run->arena);
-    if (!run->wanted.left_out.contents ||
-        (lq_definitions_plan(&run->wanted.definitions, plan, &unheard, &plan) ==
-             LQ_OK &&
-         plan)) {
+    if (!run->wanted.left_out.contents) {
+        return plan;
+    }
+    const enum lq_status status =
+        lq_definitions_plan(&run->wanted.definitions, plan, &unheard, &plan);
+
+    if (status == LQ_OK && plan) {
         return plan;
     }
     lq_wanted_warn_left_out(&run->wanted, LQ_HAS_POLICIES,

@@ -464,12 +464,13 @@ enum lilyq_status lilyq_sync(struct lilyq *run,
     struct lq_prune_case prune = prune_case(run, options, true);
     prune.policies =
         run->migrate_policies ? &run->migrate_policy_options : NULL;
-    /* without options, the entries may have had policies before */
-    prune.deletes_own_policies =
-        prune.policies ||
-        (!run->wanted.definitions.skip_policies && run->wanted.config &&
-         lq_allows_policies(
-             lq_config_section(run->wanted.config, LQ_BROKER_KEY_policies)));
+    if (prune.policies) {
+        prune.deletes_own_policies = true;
+    } else if (!run->wanted.definitions.skip_policies && run->wanted.config) {
+        /* without options, the entries may have had policies before */
+        prune.deletes_own_policies = lq_allows_policies(
+            lq_config_section(run->wanted.config, LQ_BROKER_KEY_policies));
+    }
     const struct lilyq_source source = {.connection = connection,
                                         .policies = prune.policies};
     const struct lilyq_apply_options applied = {

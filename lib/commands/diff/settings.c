@@ -191,10 +191,13 @@ enum lq_status lq_diff_settings(const struct lq_earlier *earlier,
         status = lq_own_policies_at(
             before, NULL, had_policies ? &old_options : &options, diags, &old);
     }
+    if (has_policies && !had_policies) {
+        old = &none;
+    } else if (had_policies && !has_policies) {
+        own = &none;
+    }
     if (status == LQ_OK) {
-        lq_change_own_policies(had_policies || !counts ? old : &none,
-                               has_policies || !counts ? own : &none, arena,
-                               diff);
+        lq_change_own_policies(old, own, arena, diff);
     }
     drift->lacks_policies = unheard.findings.count > 0;
     return lq_arena_status(arena, status);

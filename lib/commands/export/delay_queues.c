@@ -18,8 +18,10 @@ static bool needs_policy(const struct lq_queue_node *node,
         return false;
     }
     /* at-least-once needs reject-publish, which changes what a limit does */
-    return !limits.at_least_once && !(is_bounded && limits.drops_head) &&
-           !lq_has_open_tie(&node->facts.in_force);
+    if (is_bounded && limits.drops_head) {
+        return false;
+    }
+    return !limits.at_least_once && !lq_has_open_tie(&node->facts.in_force);
 }
 
 static struct lq_policy policy_for(const struct lq_queue_node *node,

@@ -216,7 +216,10 @@ enum lq_status lq_run_check_keys(struct lq_steps_run *run,
         lq_run_part_in(run, prediction->vhost, false);
 
     if (!deletions || deletions->steps.items.count == 0 ||
-        !prediction->change.plan || run->survey.assumes_idle ||
+        !prediction->change.plan) {
+        return LQ_OK;
+    }
+    if (run->survey.assumes_idle ||
         (run->migrate && run->migrate->publishers_stopped)) {
         return LQ_OK;
     }

@@ -35,10 +35,12 @@ static void note_awaited(const struct lq_prediction *check)
 {
     for (size_t i = 0; i < check->steps.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&check->steps, i);
+
+        if (step->kind != LQ_STEP_DRAIN || step->replaced) {
+            continue;
+        }
         struct lq_waiting *const waiting =
-            step->kind == LQ_STEP_DRAIN && !step->replaced
-                ? lq_waiting_in(&check->change, step->name)
-                : NULL;
+            lq_waiting_in(&check->change, step->name);
 
         if (waiting) {
             waiting->is_awaited = true;
@@ -181,7 +183,10 @@ static enum lq_status check_vhost(struct lq_steps_run *run,
         status = lq_refuse_cut_readers(session, &check->change);
     }
     lq_session_close(&own);
-    return status == LQ_OK && reviews ? review(run, check, &losses) : status;
+    if (status == LQ_OK && reviews) {
+        status = review(run, check, &losses);
+    }
+    return status;
 }
 
 enum lq_status lq_run_check_losses(struct lq_steps_run *run,

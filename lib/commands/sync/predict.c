@@ -67,14 +67,13 @@ static enum lq_status find_before(struct lq_steps_run *run,
                                   bool rereads)
 {
     const struct lq_run_part *const part = prediction->part;
-    const struct lq_live *const reading =
-        run->apply && !rereads
-            ? lq_run_reading(run, &(struct lq_vhost){.name = prediction->vhost})
-            : NULL;
+    const struct lq_live *reading = NULL;
 
     if (part && part->vhost.all) {
-        prediction->before = part->before;
-        return LQ_OK;
+        reading = &part->before;
+    } else if (run->apply && !rereads) {
+        reading =
+            lq_run_reading(run, &(struct lq_vhost){.name = prediction->vhost});
     }
     if (reading) {
         prediction->before = *reading;
@@ -122,20 +121,23 @@ static struct lq_array group_steps(const struct lq_steps *steps,
         const struct lq_step *const step = lq_step_at(steps, i);
         const char *const vhost =
             step->record ? step->record->vhost : step->vhost;
-        struct lq_prediction *item = lq_map_get(&by_name, vhost ? vhost : "");
+        const char *const key = vhost ? vhost : "";
+        struct lq_prediction *item = lq_map_get(&by_name, key);
 
         if (step->record && step->record->kind != LQ_RECORD_OPERATOR_POLICY) {
             continue;
         }
-        if (!item && (item = lq_alloc(arena, sizeof(*item)))) {
+        if (!item) {
+            item = lq_alloc(arena, sizeof(*item));
+            if (!item) {
+                break;
+            }
             item->vhost = vhost;
             item->steps.items.item_size = sizeof(*step);
-            lq_map_keep(&by_name, vhost ? vhost : "", item);
+            lq_map_keep(&by_name, key, item);
             lq_array_add(&list, &item, arena);
         }
-        if (item) {
-            lq_steps_add(&item->steps, step, arena);
-        }
+        lq_steps_add(&item->steps, step, arena);
     }
     return list;
 }
@@ -151,8 +153,9 @@ enum lq_status lq_run_predict(struct lq_steps_run *run,
         at->part = only;
         if (steps == &run->plan.steps) {
             at->part = lq_run_part_in(run, at->vhost, true);
-            at->part =
-                at->part ? at->part : lq_run_part_in(run, at->vhost, false);
+            if (!at->part) {
+                at->part = lq_run_part_in(run, at->vhost, false);
+            }
         }
         at->migration = at->part ? at->part->migration : NULL;
         const enum lq_status status = find_before(run, at, only != NULL);

@@ -81,10 +81,11 @@ static enum lq_status check_vhost(struct lq_steps_run *run,
     if (!prediction) {
         const struct lq_live *const live = reading_of(run, vhost);
 
-        /* such a run only warns of the errors that the broker has */
-        return run->migrate && live && live->arena
-                   ? lq_introduced_find(errors, vhost, live, live)
-                   : LQ_OK;
+        if (!run->migrate || !live || !live->arena) {
+            return LQ_OK;
+        }
+        /* without steps, lint only warns of the errors that the broker has */
+        return lq_introduced_find(errors, vhost, live, live);
     }
     const struct lq_run_part *const deletions =
         lq_run_part_in(run, vhost->name, false);

@@ -189,10 +189,11 @@ static void sum_up(const struct lq_stock_list *list,
                                 ? lq_unix_millis() - row->scan->oldest_millis
                                 : 0;
 
+        const bool is_counted =
+            row->ready.known && (row->held.known || out->ready_only);
+
         out->missing += row->missing;
-        out->uncounted +=
-            !row->missing &&
-            (!row->ready.known || !(row->held.known || out->ready_only));
+        out->uncounted += !row->missing && !is_counted;
         out->letters += row->total + row->held.value;
         out->most = lq_max(row->total + row->held.value, out->most);
         out->scanned += row->scan ? row->scan->looked : 0;

@@ -194,13 +194,17 @@ enum lq_status lq_reading_warn_of_held(struct lq_session *session,
     struct lq_map all = {.arena = NULL};
     enum lq_status status = LQ_OK;
 
-    for (const struct lq_queue_edge *at = node ? node->in : NULL;
-         at && status == LQ_OK; at = at->next_in) {
+    if (!node) {
+        return LQ_OK;
+    }
+    for (const struct lq_queue_edge *at = node->in; at && status == LQ_OK;
+         at = at->next_in) {
         const char *const name = at->from->queue->name;
         const struct lq_queue_limits limits = lq_limits_of(&at->from->facts);
+        const bool repeats_source =
+            at->next_in && at->next_in->from == at->from;
 
-        if (!limits.at_least_once ||
-            (at->next_in && at->next_in->from == at->from)) {
+        if (!limits.at_least_once || repeats_source) {
             continue;
         }
         if (!all.arena) {

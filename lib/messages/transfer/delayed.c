@@ -96,11 +96,15 @@ enum lq_status lq_delayed_read(struct lq_session *session,
 {
     struct lq_arena *const arena = session->diags->arena;
     const struct lq_depth *const depth = query->depth;
+    const bool can_delay =
+        lq_broker_does(session->version, LQ_DOES_DELAYED_RETRY);
+    const bool holds_no_dead_letters =
+        query->limits->known && !query->limits->at_least_once;
     json_t *queue = NULL;
     enum lq_status status = LQ_OK;
 
     if (depth->fresh && depth->held.value > 0 && session->management &&
-        lq_broker_does(session->version, LQ_DOES_DELAYED_RETRY)) {
+        can_delay) {
         status = lq_management_json(
             session->management,
             lq_format(arena,
@@ -120,8 +124,7 @@ enum lq_status lq_delayed_read(struct lq_session *session,
         .messages = lq_min(depth->held.value, stats.delayed),
         .due_in_millis = stats.due_in_millis};
     if (out->verdict == LQ_DELAYED_UNKNOWN ||
-        (query->limits->known && !query->limits->at_least_once &&
-         lq_broker_does(session->version, LQ_DOES_DELAYED_RETRY))) {
+        (can_delay && holds_no_dead_letters)) {
         out->messages = depth->held.value;
     }
     return status;

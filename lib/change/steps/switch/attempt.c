@@ -281,10 +281,13 @@ static enum lq_status check_undelayed(const struct lq_switch_run *run,
         const struct lq_queue_run *const queue = lq_run_at(stage, i);
         const struct lq_depth depth = lq_depth_of(stage->steps[i].name);
 
-        if (queue->only_ready && !queue->is_replaced &&
-            lq_may_get_delayed(run->execution, goes_back(run)
-                                                   ? &item->limits[LQ_ORIGINAL]
-                                                   : &item->former)) {
+        if (!queue->only_ready || queue->is_replaced) {
+            continue;
+        }
+        const struct lq_queue_limits *const limits =
+            goes_back(run) ? &item->limits[LQ_ORIGINAL] : &item->former;
+
+        if (lq_may_get_delayed(run->execution, limits)) {
             lq_array_add(&depths, &depth, session->diags->arena);
         }
     }
