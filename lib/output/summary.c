@@ -538,8 +538,7 @@ static const char *policy_detail(const struct lq_change *change,
     return text;
 }
 
-/* Adds a change of an entry policy to the item of its like, and returns that.
- */
+/* Adds a change of an entry policy to its group, and returns the group. */
 static struct policy_changes *add_policy(struct lq_map *alike,
                                          const struct lq_change *change,
                                          const char *detail)

@@ -73,10 +73,10 @@ enum lq_status lq_consumer_lock_all(struct lq_consumer *consumer,
                                     struct lq_answer *answer) LQ_CHECK;
 
 /*
- * Declares a short exclusive queue, and binds it with the source, key and
- * arguments of each binding, in one round trip. When it is full, it drops its
- * oldest messages, so that no publisher notices it. `answer` is the last that
- * came. lq_consumer_unlock() deletes the queue.
+ * Declares the exclusive queue `name`, and binds it with the source, key and
+ * arguments of each binding, in one round trip. The queue is bounded and drops
+ * its oldest messages, so it never refuses a publisher. `answer` is the first
+ * denial, or else the last answer. lq_consumer_unlock() deletes the queue.
  */
 enum lq_status lq_consumer_bind_copies(struct lq_consumer *consumer,
                                        const char *name,
@@ -84,7 +84,7 @@ enum lq_status lq_consumer_bind_copies(struct lq_consumer *consumer,
                                        size_t count,
                                        struct lq_answer *answer) LQ_CHECK;
 
-/* Removes those bindings, up to the first denial. `answer` is the last. */
+/* Undoes the binds of lq_consumer_bind_copies(), up to the first denial. */
 enum lq_status lq_consumer_unbind_copies(struct lq_consumer *consumer,
                                          const char *name,
                                          const struct lq_binding *bindings,

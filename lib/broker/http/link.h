@@ -47,7 +47,7 @@ struct lq_management {
     bool uncompressed; /* a proxy mislabels compressed answers */
     uint64_t shortest_millis; /* of all requests, rounded up; 0: none yet */
     bool knows_tags;       /* `is_administrator` is set: see tags.c */
-    bool is_administrator; /* for advice only */
+    bool is_administrator; /* the user has that tag; it only words advice */
     /* the current request */
     const char *method;  /* NULL: GET */
     const char *content; /* its body, with a method */

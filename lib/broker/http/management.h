@@ -291,7 +291,10 @@ enum lq_status lq_management_find_tag(struct lq_management *management,
                                       const char *tag,
                                       const char **lack) LQ_CHECK;
 
-/* For advice, and asked once. False if that fails, which adds no problem. */
+/*
+ * Whether the user has the tag administrator; the answer is cached. A failed
+ * request gives false and adds no problem, so use this only to word advice.
+ */
 bool lq_management_is_administrator(struct lq_management *management);
 
 /* Whether the response says that this user may not do that. */

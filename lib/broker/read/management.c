@@ -44,7 +44,7 @@ static const struct question operator_policies = {
 static const struct question figures = {
     "queues", "?columns=name,vhost,messages,message_bytes,consumers",
     LQ_DOCUMENT_FIGURES};
-/* only in the statistics is the limit the one that the queue itself has */
+/* only the statistics have the delivery limit that a queue really uses */
 static const struct question figures_and_limits = {
     "queues",
     "?columns=name,vhost,messages,message_bytes,consumers,delivery_limit",
@@ -77,7 +77,7 @@ static const struct question overview = {"overview", NULL,
 /* A management API while it is asked; its first failure ends that. */
 struct api {
     struct lq_management *management;
-    const struct question *early; /* the last that was sent early, or NULL */
+    const struct question *early; /* of the last send_early(), or NULL */
     struct lq_diags *diags;
     struct lq_live *live;
     struct lq_live_reader *reader; /* of the current answer */

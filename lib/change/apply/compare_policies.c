@@ -110,8 +110,8 @@ static void check_name(struct lq_policy_job *job, size_t index)
 }
 
 /*
- * Adds the struct lq_policy that take each retention off its DLQs. Prune then
- * deletes them, since they match no queue.
+ * Adds to `ended` a struct lq_policy for each retention policy that must end.
+ * Its new pattern matches no queue, so prune then deletes the policy.
  */
 static void end_retentions(const struct lq_topology *plan,
                            const struct lq_live *live,

@@ -55,7 +55,7 @@ static struct lq_few *join(struct lq_map *groups, const char *key,
     return names;
 }
 
-/* Adds the ways out to the error that has the advice of a conflict. */
+/* Adds a conflict's ways out to the error that was just reported for it. */
 static void add_ways_out(const struct conflict *conflict,
                          struct lq_diags *diags)
 {

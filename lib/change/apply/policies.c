@@ -14,7 +14,7 @@
 /* No broker knows this key, so a policy with it is validated but never set. */
 #define BARRIER_KEY "lilyq-validate-only"
 
-/* From so many writes on, they show their progress, and may go together. */
+/* At least so many writes show their progress, and may be sent together. */
 #define MANY_WRITES 16
 /* After slower writes, the broker is too busy to take several at once. */
 #define QUICK_MILLIS 500
@@ -106,8 +106,8 @@ static enum lq_status put(struct lq_policy_job *job, size_t index,
  * enough for the broker to discard the dead letters that the queue holds, and
  * one without a dead-letter exchange to drop what is rejected meanwhile.
  */
-static struct lq_policy handover_of(const struct lq_policy_job *job,
-                                    size_t index)
+static struct lq_policy copy_of_replaced(const struct lq_policy_job *job,
+                                         size_t index)
 {
     struct lq_arena *const arena = job->diags->arena;
     struct lq_policy copy =
@@ -123,7 +123,7 @@ static enum lq_status set(struct lq_policy_job *job, size_t index,
     enum lq_status status = LQ_OK;
 
     if (job->steps[index].replaced) {
-        const struct lq_policy copy = handover_of(job, index);
+        const struct lq_policy copy = copy_of_replaced(job, index);
 
         status = put(job, index, &copy, errors);
     }
@@ -132,10 +132,9 @@ static enum lq_status set(struct lq_policy_job *job, size_t index,
                : status;
 }
 
-static enum lq_status delete_handover(const struct lq_policy_job *job,
-                                      size_t index)
+static enum lq_status delete_copy(const struct lq_policy_job *job, size_t index)
 {
-    const char *const name = handover_of(job, index).name;
+    const char *const name = copy_of_replaced(job, index).name;
     const char *const path = path_of(job, name);
     struct lq_response response;
     enum lq_status status = lq_arena_status(job->diags->arena, LQ_OK);
@@ -253,7 +252,7 @@ static size_t index_at(const struct lq_policy_job *job, size_t position)
 }
 
 /* Orders pointers to steps by the priority of what they replace. */
-static int compare_handovers(const void *left, const void *right)
+static int compare_replaced(const void *left, const void *right)
 {
     const struct lq_policy_step *const a = *(void *const *)left;
     const struct lq_policy_step *const b = *(void *const *)right;
@@ -268,8 +267,8 @@ static int compare_handovers(const void *left, const void *right)
 }
 
 /* Deletes the least priority first, so that no other copy comes into force. */
-static enum lq_status delete_handovers(const struct lq_policy_job *job,
-                                       struct write_range range)
+static enum lq_status delete_copies(const struct lq_policy_job *job,
+                                    struct write_range range)
 {
     struct lq_array steps = {.item_size = sizeof(struct lq_policy_step *)};
 
@@ -281,13 +280,13 @@ static enum lq_status delete_handovers(const struct lq_policy_job *job,
                          job->diags->arena);
         }
     }
-    lq_array_sort(&steps, compare_handovers);
+    lq_array_sort(&steps, compare_replaced);
     enum lq_status status = lq_arena_status(job->diags->arena, LQ_OK);
 
     for (size_t i = 0; i < steps.count && status == LQ_OK; ++i) {
         struct lq_policy_step *const step = lq_array_pointer(&steps, i);
 
-        status = delete_handover(job, (size_t)(step - job->steps));
+        status = delete_copy(job, (size_t)(step - job->steps));
         step->replaced = NULL;
     }
     return status;
@@ -415,7 +414,7 @@ static enum lq_status write_in_order(struct lq_policy_job *job,
                                      struct lq_diags *errors)
 {
     struct lq_long_wait wait = {.began = lq_now_millis()};
-    /* the first goes alone, so that a user who may not write is refused once */
+    /* the first write goes alone, so a user without the right is denied once */
     bool is_quick = false;
     enum lq_status status = LQ_OK;
 
@@ -435,7 +434,7 @@ static enum lq_status write_in_order(struct lq_policy_job *job,
         is_quick = millis < QUICK_MILLIS;
         next += made;
         if (status == LQ_OK && next == phase.end) {
-            status = delete_handovers(job, phase);
+            status = delete_copies(job, phase);
         }
         if (status == LQ_OK) {
             show_progress(job, range, next - range.first, millis / made, &wait);

@@ -57,19 +57,23 @@ static struct lq_array list_queues(const struct lq_queue_graph *graph,
     return names;
 }
 
-/* Whether all messages of `former` reach a queue of the state after already. */
-static bool has_all_keys(const struct lq_former_keys *keys,
-                         const struct lq_live_binding *former, const char *name)
+/*
+ * Whether the queue that is called `name` after the run gets all messages of
+ * `former` even before the run.
+ */
+static bool already_gets_keys(const struct lq_former_keys *keys,
+                              const struct lq_live_binding *former,
+                              const char *name)
 {
     const struct lq_live_queue *const queue =
         lq_live_queue(keys->after->live, name);
     const char *const present = queue ? lq_present_name(queue) : name;
-    const struct lq_routing was =
+    const struct lq_routing before =
         lq_router_route_fully(keys->before->router, former->source,
                               lq_binding_keys(keys->before->router, former));
 
     return lq_str_equal(present, former->destination) ||
-           lq_routing_reaches(was, present) == LQ_MATCH_YES;
+           lq_routing_reaches(before, present) == LQ_MATCH_YES;
 }
 
 /* Whether two bindings differ at most in their keys and destinations. */
@@ -84,8 +88,8 @@ static bool are_alike(const struct lq_live_binding *one,
  * Whether a new binding gives all keys of `former` to a queue that lacks them,
  * or to an exchange that shares them out.
  */
-static bool moves_whole(const struct key_search *search,
-                        const struct lq_live_binding *former)
+static bool moves_all_keys(const struct key_search *search,
+                           const struct lq_live_binding *former)
 {
     const struct lq_former_keys *const keys = &search->keys;
     const struct lq_live *const after = keys->after->live;
@@ -99,7 +103,8 @@ static bool moves_whole(const struct key_search *search,
             !lq_str_equal(lq_binding_keys(keys->after->router, at).text, key)) {
             continue;
         }
-        if (!at->to_exchange && !has_all_keys(keys, former, at->destination)) {
+        if (!at->to_exchange &&
+            !already_gets_keys(keys, former, at->destination)) {
             return true;
         }
         if (at->to_exchange && lq_live_is_source(after, at->destination) &&
@@ -146,7 +151,7 @@ static struct lq_array list_moves(const struct key_search *search,
 
         for (size_t k = 0; k < names.count; ++k) {
             move.queue = lq_array_pointer(&names, k);
-            if (has_all_keys(&search->keys, former, move.queue)) {
+            if (already_gets_keys(&search->keys, former, move.queue)) {
                 continue;
             }
             if (!lq_pattern_is_wider(move.added.text, move.former.text)) {
@@ -159,7 +164,7 @@ static struct lq_array list_moves(const struct key_search *search,
     return moves;
 }
 
-/* A queue's name after the run; NULL if it ends, or no publisher feeds it. */
+/* A queue's name after the run; NULL if it is retired or not published to. */
 static const char *name_in_service(const struct key_search *search,
                                    const char *name)
 {
@@ -195,7 +200,7 @@ static void add_binding(struct key_search *search,
         lq_planned_binding_of(binding, arena);
     const char *wider_queue = NULL;
     const struct lq_array moves = list_moves(search, binding, &wider_queue);
-    const struct lq_routing will =
+    const struct lq_routing after =
         lq_router_route_fully(keys->after->router, binding->source, key);
     bool may_lose = false;
 
@@ -209,7 +214,7 @@ static void add_binding(struct key_search *search,
             .moves.item_size = moves.item_size, .next = keys->first};
 
         if (!queue.new_name ||
-            lq_routing_reaches(will, queue.new_name) == LQ_MATCH_YES) {
+            lq_routing_reaches(after, queue.new_name) == LQ_MATCH_YES) {
             continue;
         }
         struct lq_rekeyed_queue *const fresh =
@@ -276,10 +281,10 @@ static struct lq_line_set list_marks(const struct lq_vhost_change *change,
  * The set of the destinations that gain a binding, by their names before the
  * run. A queue also gains one that leads to it through an exchange.
  */
-static struct lq_map find_gainers(const struct key_search *search)
+static struct lq_map find_newly_bound(const struct key_search *search)
 {
     const struct lq_queue_graph *const after = search->keys.after;
-    struct lq_map gainers = {.arena = after->arena};
+    struct lq_map newly_bound = {.arena = after->arena};
 
     for (size_t i = 0; i < search->added.count; ++i) {
         const struct lq_live_binding *const at =
@@ -287,17 +292,18 @@ static struct lq_map find_gainers(const struct key_search *search)
         const struct lq_array names = list_queues(after, at);
 
         if (at->to_exchange) {
-            lq_map_keep(&gainers, at->destination, at);
+            lq_map_keep(&newly_bound, at->destination, at);
         }
         for (size_t k = 0; k < names.count; ++k) {
             const char *const name = lq_array_pointer(&names, k);
             const struct lq_live_queue *const queue =
                 lq_live_queue(after->live, name);
 
-            lq_map_keep(&gainers, queue ? lq_present_name(queue) : name, at);
+            lq_map_keep(&newly_bound, queue ? lq_present_name(queue) : name,
+                        at);
         }
     }
-    return gainers;
+    return newly_bound;
 }
 
 struct lq_former_keys lq_former_keys_find(const struct lq_vhost_change *change,
@@ -317,33 +323,34 @@ struct lq_former_keys lq_former_keys_find(const struct lq_vhost_change *change,
                  .bindings.item_size = sizeof(struct lq_binding),
                  .queues.arena = arena}};
     const struct lq_map *const new_names = &search.new_names;
-    const struct lq_line_set had = list_bindings(before, new_names);
-    const struct lq_line_set stays = list_bindings(after, new_names);
+    const struct lq_line_set bound_before = list_bindings(before, new_names);
+    const struct lq_line_set bound_after = list_bindings(after, new_names);
     const struct lq_line_set marks =
         list_marks(change, earlier, before, new_names);
 
     for (size_t i = 0; i < after->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(after, i);
 
-        if (!lq_line_set_has(&had, lq_renamed_binding_line(at, new_names))) {
+        if (!lq_line_set_has(&bound_before,
+                             lq_renamed_binding_line(at, new_names))) {
             lq_array_add(&search.added, &at, arena);
         }
     }
-    const struct lq_map gainers = find_gainers(&search);
+    const struct lq_map newly_bound = find_newly_bound(&search);
 
     for (size_t i = 0; i < before->bindings.count; ++i) {
         const struct lq_live_binding *const at = lq_live_binding_at(before, i);
         const char *const line = lq_renamed_binding_line(at, new_names);
 
-        if (lq_line_set_has(&stays, line) || !*at->source ||
+        if (lq_line_set_has(&bound_after, line) || !*at->source ||
             lq_name_is_road(at->source)) {
             continue;
         }
         const bool is_replaced =
-            lq_map_get(&gainers, at->destination) ||
+            lq_map_get(&newly_bound, at->destination) ||
             lq_line_set_has(&marks, lq_replaced_line(line, arena));
 
-        if (!is_replaced || moves_whole(&search, at)) {
+        if (!is_replaced || moves_all_keys(&search, at)) {
             continue;
         }
         if (can_be_checked(before, at->source)) {
@@ -403,7 +410,8 @@ static bool matches_headers(const struct lq_live_binding *binding,
 }
 
 /* Whether the last route of a graph has passed an exchange. */
-static bool has_passed(const struct lq_queue_graph *graph, const char *exchange)
+static bool route_has_passed(const struct lq_queue_graph *graph,
+                             const char *exchange)
 {
     for (size_t i = 0; lq_router_passed(graph->router, i); ++i) {
         if (lq_str_equal(lq_router_passed(graph->router, i), exchange)) {
@@ -426,22 +434,22 @@ static bool routes_by_headers(const struct lq_live *live, const char *name)
 struct routed_message {
     const struct lq_message *message;
     const char *key; /* its routing key */
-    struct lq_routing was;
-    struct lq_routing will; /* the last route of the state after the run */
+    struct lq_routing before;
+    struct lq_routing after; /* must be the last route that its router found */
 };
 
 /* Whether a message is known to reach a queue after the run. */
 static bool will_reach(const struct lq_queue_graph *after,
                        const struct routed_message *routed, const char *queue)
 {
-    if (lq_routing_reaches(routed->will, queue) == LQ_MATCH_YES) {
+    if (lq_routing_reaches(routed->after, queue) == LQ_MATCH_YES) {
         return true;
     }
     for (const struct lq_live_binding *at =
              lq_live_bindings_to(after->live, queue);
          at; at = at->next) {
         if (routes_by_headers(after->live, at->source) &&
-            has_passed(after, at->source) &&
+            route_has_passed(after, at->source) &&
             matches_headers(at, routed->message)) {
             return true;
         }
@@ -450,14 +458,14 @@ static bool will_reach(const struct lq_queue_graph *after,
 }
 
 /* Whether a queue loses a message that no other queue takes over from it. */
-static bool loses(const struct lq_queue_graph *after,
-                  const struct routed_message *routed,
-                  const struct lq_rekeyed_queue *queue)
+static bool queue_loses_message(const struct lq_queue_graph *after,
+                                const struct routed_message *routed,
+                                const struct lq_rekeyed_queue *queue)
 {
     for (size_t i = 0; i < queue->moves.count; ++i) {
         const struct lq_key_move *const move = lq_array_at(&queue->moves, i);
 
-        if (!has_passed(after, move->exchange)) {
+        if (!route_has_passed(after, move->exchange)) {
             continue;
         }
         if (lq_key_may_be(move->former, routed->key) &&
@@ -531,11 +539,11 @@ lq_former_keys_judge(const struct lq_former_keys *keys,
     const bool has_other_key = !matches_own_key(keys, key);
 
     for (const struct lq_rekeyed_queue *at = keys->first; at; at = at->next) {
-        const bool has_got =
+        const bool reached_before =
             has_other_key ||
-            lq_routing_reaches(routed.was, at->name) != LQ_MATCH_NO;
+            lq_routing_reaches(routed.before, at->name) != LQ_MATCH_NO;
 
-        if (has_got && loses(keys->after, &routed, at)) {
+        if (reached_before && queue_loses_message(keys->after, &routed, at)) {
             return at;
         }
     }

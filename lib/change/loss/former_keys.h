@@ -33,8 +33,8 @@ struct lq_former_keys {
     const struct lq_queue_graph *before;
     const struct lq_queue_graph *after;
     struct lq_array bindings; /* struct lq_binding: those to check */
-    /* The replaced, last binding of a plugin's exchange: it cannot be checked.
-     */
+    /* A replaced binding that cannot be checked: the last binding of an
+       exchange of a plugin's type. Or NULL. */
     const struct lq_live_binding *unchecked;
     struct lq_map queues; /* struct lq_rekeyed_queue, by `name` */
     const struct lq_rekeyed_queue *first; /* a list of those; or NULL */

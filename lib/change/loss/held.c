@@ -77,7 +77,7 @@ bool lq_room_is_lacking(const struct lq_room_need *need, struct lq_room_use use)
         return use.messages + use.arriving > limits.messages ||
                use.bytes + use.arriving_bytes > limits.bytes;
     }
-    /* consumers free all room but that of the target's own held messages */
+    /* consumers can empty the target, except for the messages that it holds */
     return use.held >= limits.messages ||
            (use.held == use.messages && use.bytes >= limits.bytes);
 }
@@ -91,9 +91,9 @@ struct room_count {
     struct lq_map by_name; /* the same depths, by the name after the run */
 };
 
-static void observe(struct room_count *count,
-                    const struct lq_vhost_change *change,
-                    const struct lq_queue_node *node)
+static void add_queue_to_count(struct room_count *count,
+                               const struct lq_vhost_change *change,
+                               const struct lq_queue_node *node)
 {
     struct lq_depth *const depth = &count->depths[count->count];
     const char *const name = node->queue->name;
@@ -134,9 +134,9 @@ static enum lq_status add_depth(struct lq_session *session,
     return status;
 }
 
-static enum lq_status measure(const struct room_count *count,
-                              const struct lq_room_need *need,
-                              struct lq_room_use *out)
+static enum lq_status measure_use(const struct room_count *count,
+                                  const struct lq_room_need *need,
+                                  struct lq_room_use *out)
 {
     const struct lq_room_need *const needs = count->needs.items;
     const struct lq_depth *const target =
@@ -226,9 +226,9 @@ enum lq_status lq_refuse_full_targets(struct lq_session *session,
     }
     for (size_t i = 0; i < count.needs.count; ++i) {
         if (needs[i].is_awaited) {
-            observe(&count, change, needs[i].source);
+            add_queue_to_count(&count, change, needs[i].source);
         }
-        observe(&count, change, needs[i].target);
+        add_queue_to_count(&count, change, needs[i].target);
     }
     enum lq_status status =
         lq_arena_status(change->arena, lq_connect_to_count(session));
@@ -245,8 +245,8 @@ enum lq_status lq_refuse_full_targets(struct lq_session *session,
         if (lq_map_keep(&judged, id, need) != need) {
             continue;
         }
-        status = measure(&count, need, &use);
-        /* the totals may lack what a full target has just refused */
+        status = measure_use(&count, need, &use);
+        /* assume a message in a source, since its totals may be too old */
         use.arriving = lq_max(use.arriving, 1);
         if (status != LQ_OK || !lq_room_is_lacking(need, use)) {
             continue;
@@ -254,7 +254,7 @@ enum lq_status lq_refuse_full_targets(struct lq_session *session,
         status =
             lq_depth_wait(session, count.depths, count.count, LQ_DEPTH_FRESH);
         if (status == LQ_OK) {
-            status = measure(&count, need, &use);
+            status = measure_use(&count, need, &use);
         }
         if (status == LQ_OK && lq_room_is_lacking(need, use)) {
             const struct lq_message_loss loss =

@@ -490,8 +490,8 @@ static void check_overflow(struct loss_search *search,
 }
 
 /* Whether a policy of the later state asks for at-least-once for a queue. */
-static bool still_asks(const struct loss_search *search, const char *policy,
-                       const char *queue)
+static bool policy_keeps_at_least_once(const struct loss_search *search,
+                                       const char *policy, const char *queue)
 {
     const struct lq_ready_policy *const later =
         lq_map_get(&search->after->policies.policies.by_name, policy);
@@ -520,7 +520,7 @@ static void check_strategy(struct loss_search *search,
         return;
     }
     if (!lq_queue_is(will, "quorum") || lq_is_resumed(search, will) ||
-        !still_asks(search, old->name, will->queue->name)) {
+        !policy_keeps_at_least_once(search, old->name, will->queue->name)) {
         return;
     }
     const struct lq_array winners = lq_policies_possible(

@@ -568,11 +568,12 @@ static enum lq_status read_depths(struct lq_session *session,
 }
 
 /*
- * The replacement that needs the queue of a backlog empty, or NULL. A refusal
- * to resume would leave messages out of service, so that run finds out later.
+ * The replacement that must empty the queue of a backlog, or NULL. Also NULL if
+ * it resumes an interrupted run: a refusal would then leave messages in the
+ * temporary queue, so delayed messages are only judged during the steps.
  */
-static const struct lq_replaced *emptied_by(const struct lq_flows *flows,
-                                            const struct lq_backlog *backlog)
+static const struct lq_replaced *
+replacement_of(const struct lq_flows *flows, const struct lq_backlog *backlog)
 {
     const struct lq_array *const items = &flows->migration->replaced;
     const struct lq_replaced *item =
@@ -622,7 +623,7 @@ static enum lq_status read_delayed(struct lq_session *session,
         }
         const struct lq_backlog *const backlog =
             lq_array_pointer(&flows->backlogs, i);
-        const struct lq_replaced *const item = emptied_by(flows, backlog);
+        const struct lq_replaced *const item = replacement_of(flows, backlog);
         const struct lq_queue_limits limits =
             item
                 ? item->former
@@ -678,7 +679,7 @@ enum lq_status lq_preflight_count(struct lq_session *session,
             take_depth(session, flows, all[i], &depths[i]);
         }
         all[i]->delayed = lq_min(all[i]->held, delayed[i].messages);
-        if (emptied_by(flows, all[i])) {
+        if (replacement_of(flows, all[i])) {
             (void)lq_delayed_refuse(session, depths[i].queue, &delayed[i]);
         }
     }
@@ -730,7 +731,7 @@ static enum lq_status inspect(struct lq_session *session,
     if (!backlog->is_moved) {
         return LQ_OK;
     }
-    const struct lq_replaced *const item = emptied_by(flows, backlog);
+    const struct lq_replaced *const item = replacement_of(flows, backlog);
 
     /* the messages of a rename go straight to the queue in which they stay */
     if (item && !item->renames) {

@@ -41,8 +41,8 @@ static void list_queue(const struct lq_live *live, const char *name,
 /*
  * Counts the messages of queues, in every state. A lower bound is enough to
  * plan and to refuse: each deletion proves its queue empty. Delayed messages
- * show only in the totals, so a queue in `unplanned`, which may be NULL, waits
- * for new ones.
+ * show only in the totals, so new totals are awaited for each queue in
+ * `unplanned`, which may be NULL.
  */
 static enum lq_status count_messages(struct lq_session *session,
                                      const struct lq_array *list,
@@ -60,14 +60,14 @@ static enum lq_status count_messages(struct lq_session *session,
         depths[i] = lq_depth_of(lq_present_name(queues[i]));
     }
     enum lq_status status = lq_depth_count(session, depths, list->count, false);
-    bool may_hide = false;
+    bool may_have_delayed = false;
 
     for (size_t i = 0; unplanned && i < list->count; ++i) {
         if (lq_map_get(unplanned, queues[i]->name)) {
-            may_hide |= !depths[i].fresh && depths[i].total.value == 0;
+            may_have_delayed |= !depths[i].fresh && depths[i].total.value == 0;
         }
     }
-    if (status == LQ_OK && may_hide &&
+    if (status == LQ_OK && may_have_delayed &&
         lq_broker_does(session->version, LQ_DOES_DELIVERY_TIME)) {
         status = lq_depth_wait(session, depths, list->count, LQ_DEPTH_FRESH);
     }
@@ -224,9 +224,9 @@ enum lq_status lq_prune_ended_policies(const struct lq_prune_case *about,
  * Refuses to delete a policy that gives the entries their settings. A sync has
  * set lilyq's policies before, but a prune sets none.
  */
-static enum lq_status check_entries(struct lq_session *session,
-                                    const struct lq_prune_case *about,
-                                    const struct lq_steps *steps)
+static enum lq_status check_entry_settings(struct lq_session *session,
+                                           const struct lq_prune_case *about,
+                                           const struct lq_steps *steps)
 {
     struct lq_arena *const arena = session->diags->arena;
     const struct lq_topology *const entries = lq_v2_part(lq_whole(about->plan));
@@ -400,7 +400,8 @@ enum lq_status lq_prune_vhost_plan(struct lq_session *session,
         status = lq_check_exchange_deletions(session, out);
     }
     status = status == LQ_OK ? lq_prune_guard_links(session, out) : status;
-    status = status == LQ_OK ? check_entries(session, about, out) : status;
+    status =
+        status == LQ_OK ? check_entry_settings(session, about, out) : status;
     for (size_t i = 0; status == LQ_OK && i < out->items.count; ++i) {
         if (lq_step_at(out, i)->kind == LQ_STEP_DELETE_POLICY) {
             status = lq_policy_require_tag(session->client, "delete");

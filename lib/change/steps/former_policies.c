@@ -4,7 +4,7 @@
 #include "core/policy/own_names.h"
 #include "core/policy/pcre.h"
 
-/* What has the pattern and the definition: a member of a step, or a state. */
+/* The object with a policy's pattern and definition, in a step or a state. */
 static const json_t *body_of(const json_t *policy)
 {
     const json_t *const member = json_object_get(policy, "policy");

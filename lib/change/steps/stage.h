@@ -52,7 +52,7 @@ struct lq_queue_run {
     struct lq_move *paused; /* the move from it that lq_move_for() has paused */
     struct lq_aside_queue
         *aside;          /* takes what a move from it cannot publish; or NULL */
-    bool awaits_held;    /* lq_check_delayed() has found them worth the wait */
+    bool awaits_held;    /* its held messages have passed lq_check_delayed() */
     unsigned late_moves; /* of what arrived after it was unbound */
     /* Of a queue of a handover. */
     /* When a count of 0 proves that its backlog is gone; 0: it is bound. */
@@ -147,7 +147,7 @@ static inline bool lq_holds_nothing(const struct lq_queue_limits *limits)
            !limits->has_delayed_retry;
 }
 
-/* Whether a queue holds a message that has a future delivery time. */
+/* Whether a queue would hold back a message with a future delivery time. */
 static inline bool lq_may_get_delayed(const struct lq_execution *execution,
                                       const struct lq_queue_limits *limits)
 {

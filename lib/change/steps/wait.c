@@ -121,7 +121,7 @@ static bool is_overdue(const struct drain_wait *wait,
     return false;
 }
 
-/* Those of the queue that a step empties. */
+/* The limits of the queue that a step empties. */
 static struct lq_queue_limits limits_of(const struct lq_execution *execution,
                                         const struct lq_step *step)
 {

@@ -115,7 +115,7 @@ static size_t adopted_count(const struct lilyq *run)
     return run->steps.claims.counts[LQ_CLAIM_ADOPT];
 }
 
-/* Of the last `dlq list`; an empty one if there was none. */
+/* The result of the last `dlq list`; an empty list if there was none. */
 static const struct lq_stock_list *last_list(const struct lilyq *run)
 {
     static const struct lq_stock_list no_list;

@@ -3,8 +3,8 @@
 #include "output/policies.h"
 
 /*
- * The plan whose policies to print. It has the definitions files even if they
- * were left out, since the policies of the entries may repeat theirs.
+ * The plan whose policies to print. It includes definitions files that the run
+ * has left out, since an entry's policy may repeat a policy of those files.
  */
 static const struct lq_topology *plan_for_policies(struct lilyq *run)
 {

@@ -104,11 +104,12 @@ static void refuse_unchecked(const struct lq_live_binding *binding,
 
 /*
  * Judges what the session's consumer gets, up to the first message that would
- * be lost. Sets `used` to the queue of that message. Returns as a session does.
+ * be lost. Sets `losing_queue` to the queue of that message. Returns as a
+ * session does.
  */
-static enum lq_status listen(struct lq_session *session,
-                             const struct lq_former_keys *keys,
-                             const char **used)
+static enum lq_status watch_messages(struct lq_session *session,
+                                     const struct lq_former_keys *keys,
+                                     const char **losing_queue)
 {
     const uint64_t until = lq_now_millis() + LISTEN_SECONDS * UINT64_C(1000);
     struct lq_delivery delivery;
@@ -136,7 +137,7 @@ static enum lq_status listen(struct lq_session *session,
 
         if (queue) {
             refuse_key(queue, &delivery.message, session->diags);
-            *used = queue->name;
+            *losing_queue = queue->name;
             return LQ_OK;
         }
         status = lq_consumer_ack(session->consumer, delivery.tag, false);
@@ -152,9 +153,9 @@ static enum lq_status listen(struct lq_session *session,
  * is routed to a queue during its deletion gets no confirm from it, and its
  * bucket then holds it for good, although the main queue has it.
  */
-static enum lq_status delete_queue(struct lq_session *session,
-                                   const struct lq_former_keys *keys,
-                                   const char *name)
+static enum lq_status delete_watch_queue(struct lq_session *session,
+                                         const struct lq_former_keys *keys,
+                                         const char *name)
 {
     struct lq_answer answer;
     enum lq_status status = lq_consumer_let_go(session->consumer, &answer);
@@ -175,9 +176,9 @@ static enum lq_status delete_queue(struct lq_session *session,
 }
 
 /* Binds a queue of the run's own with the former keys, and listens to it. */
-static enum lq_status ask_broker(struct lq_session *session,
-                                 const struct lq_former_keys *keys,
-                                 const char **used)
+static enum lq_status watch_former_keys(struct lq_session *session,
+                                        const struct lq_former_keys *keys,
+                                        const char **losing_queue)
 {
     const char *const name =
         lq_format(session->diags->lasting, LQ_LOCK_PREFIX "keys.%lld.%ld",
@@ -199,18 +200,18 @@ static enum lq_status ask_broker(struct lq_session *session,
                                   "checking for %d s whether publishers still "
                                   "use a former key",
                                   LISTEN_SECONDS));
-        status = listen(session, keys, used);
+        status = watch_messages(session, keys, losing_queue);
     } else {
         refuse_unchecked(keys->first->binding,
                          answer.shown ? answer.shown : answer.text,
                          session->diags);
     }
-    return status == LQ_OK ? delete_queue(session, keys, name) : status;
+    return status == LQ_OK ? delete_watch_queue(session, keys, name) : status;
 }
 
 enum lq_status lq_run_check_keys(struct lq_steps_run *run,
                                  const struct lq_prediction *prediction,
-                                 const char **used)
+                                 const char **losing_queue)
 {
     const struct lq_run_part *const deletions =
         lq_run_part_in(run, prediction->vhost, false);
@@ -249,10 +250,11 @@ enum lq_status lq_run_check_keys(struct lq_steps_run *run,
     lq_session_use(&session, run->survey.client);
     enum lq_status status = lq_connect_to_count(&session);
     if (status == LQ_OK) {
-        status = ask_broker(&session, &keys, used);
+        status = watch_former_keys(&session, &keys, losing_queue);
     }
-    if (status == LQ_OK && *used) {
-        advise_on_key(run, prediction, &keys, lq_map_get(&keys.queues, *used));
+    if (status == LQ_OK && *losing_queue) {
+        advise_on_key(run, prediction, &keys,
+                      lq_map_get(&keys.queues, *losing_queue));
     }
     lq_session_close(&session);
     return status;

@@ -7,10 +7,10 @@
 #include "change/prune/retire.h"
 #include "core/base/text.h"
 
-static void note_retired(const struct lq_prediction *check,
+static void note_retired(const struct lq_prediction *prediction,
                          const struct lq_run_part *deletions)
 {
-    struct lq_map retained = {.arena = check->change.arena};
+    struct lq_map retained = {.arena = prediction->change.arena};
 
     for (size_t i = 0; i < deletions->retained.items.count; ++i) {
         const struct lq_step *const step = lq_step_at(&deletions->retained, i);
@@ -21,7 +21,8 @@ static void note_retired(const struct lq_prediction *check,
     }
     for (size_t i = 0; i < deletions->before.queues.count; ++i) {
         const char *const name = lq_live_queue_at(&deletions->before, i)->name;
-        struct lq_waiting *const waiting = lq_waiting_in(&check->change, name);
+        struct lq_waiting *const waiting =
+            lq_waiting_in(&prediction->change, name);
 
         if (waiting && (lq_is_retired(&deletions->about, name) ||
                         lq_map_get(&retained, name))) {
@@ -31,16 +32,16 @@ static void note_retired(const struct lq_prediction *check,
 }
 
 /* Notes the drains of prune. A migration checks the room for its own. */
-static void note_awaited(const struct lq_prediction *check)
+static void note_awaited(const struct lq_prediction *prediction)
 {
-    for (size_t i = 0; i < check->steps.items.count; ++i) {
-        const struct lq_step *const step = lq_step_at(&check->steps, i);
+    for (size_t i = 0; i < prediction->steps.items.count; ++i) {
+        const struct lq_step *const step = lq_step_at(&prediction->steps, i);
 
         if (step->kind != LQ_STEP_DRAIN || step->replaced) {
             continue;
         }
         struct lq_waiting *const waiting =
-            lq_waiting_in(&check->change, step->name);
+            lq_waiting_in(&prediction->change, step->name);
 
         if (waiting) {
             waiting->is_awaited = true;
@@ -92,7 +93,7 @@ static struct lq_review_brief brief_of(const struct lq_message_loss *loss,
  * what they lead to, the loss is not meant.
  */
 static void list_later_losses(struct lq_steps_run *run,
-                              const struct lq_prediction *check,
+                              const struct lq_prediction *prediction,
                               const struct lq_array *losses)
 {
     struct lq_diags *const diags = run->diags;
@@ -103,8 +104,8 @@ static void list_later_losses(struct lq_steps_run *run,
         if (!lq_loss_is_later(loss)) {
             continue;
         }
-        if (loss->is_cut && check->migration &&
-            lq_waiting_in(&check->change, loss->queue)->way !=
+        if (loss->is_cut && prediction->migration &&
+            lq_waiting_in(&prediction->change, loss->queue)->way !=
                 LQ_STAY_RETIRED) {
             lq_error(diags, NULL, "%s", loss->text);
             lq_way_out(diags, "add a binding for it to the file");
@@ -114,12 +115,12 @@ static void list_later_losses(struct lq_steps_run *run,
             lq_warning(diags, NULL, "%s", loss->text);
             lq_warning_brief(diags, brief_of(loss, diags->arena));
         } else if (loss->kind == LQ_LOSS_ALTERNATE) {
-            lq_run_add_risk(run, check->vhost, "unbound",
+            lq_run_add_risk(run, prediction->vhost, "unbound",
                             lq_with_cause(loss, loss->text, diags->arena),
                             brief_of(loss, diags->arena));
         } else {
             lq_run_add_risk(
-                run, check->vhost, "dead-letters-dropped",
+                run, prediction->vhost, "dead-letters-dropped",
                 lq_format(
                     diags->arena,
                     "from now on, a rejected or expired message %s dropped: %s",
@@ -131,60 +132,66 @@ static void list_later_losses(struct lq_steps_run *run,
 }
 
 /* Gives the plan the risks to later messages, and checks the former keys. */
-static enum lq_status review(struct lq_steps_run *run,
-                             const struct lq_prediction *check,
-                             const struct lq_array *losses)
+static enum lq_status
+add_risks_and_check_keys(struct lq_steps_run *run,
+                         const struct lq_prediction *prediction,
+                         const struct lq_array *losses)
 {
-    const struct lq_topology *const plan = check->change.plan;
-    const char *used = NULL;
+    const struct lq_topology *const plan = prediction->change.plan;
+    const char *losing_queue = NULL;
 
-    list_later_losses(run, check, losses);
-    lq_warn_neighbour_limits(&check->change, run->diags);
+    list_later_losses(run, prediction, losses);
+    lq_warn_neighbour_limits(&prediction->change, run->diags);
     /* the policies of entries are set first, and as one state */
     if (!plan || plan->entries || run->wanted.records) {
-        lq_refuse_late_ttls(&check->change.states, check->ordered, run->diags);
+        lq_refuse_late_ttls(&prediction->change.states, prediction->ordered,
+                            run->diags);
     }
     const enum lq_status status =
-        run->has_checked_losses ? LQ_OK : lq_run_check_keys(run, check, &used);
+        run->has_checked_losses
+            ? LQ_OK
+            : lq_run_check_keys(run, prediction, &losing_queue);
 
-    lq_run_warn_unbound(run, check, used);
+    lq_run_warn_unbound(run, prediction, losing_queue);
     return status;
 }
 
-/* `reviews`: the steps are those of the plan. */
+/* `is_of_plan`: the steps are those of the plan, and not planned again. */
 static enum lq_status check_vhost(struct lq_steps_run *run,
-                                  struct lq_prediction *check, bool reviews)
+                                  struct lq_prediction *prediction,
+                                  bool is_of_plan)
 {
     const struct lq_run_part *const deletions =
-        lq_run_part_in(run, check->vhost, false);
+        lq_run_part_in(run, prediction->vhost, false);
     struct lq_session own = {.figures = true};
     struct lq_session *const session =
-        check->part && check->part->session.control ? &check->part->session
-                                                    : &own;
+        prediction->part && prediction->part->session.control
+            ? &prediction->part->session
+            : &own;
     struct lq_array losses;
 
-    check->change.is_rechecked = run->has_checked_losses;
-    note_awaited(check);
+    prediction->change.is_rechecked = run->has_checked_losses;
+    note_awaited(prediction);
     if (deletions) {
-        note_retired(check, deletions);
+        note_retired(prediction, deletions);
     }
-    if (check->part && check->migration) {
-        check->change.is_refused = check->part->is_refused;
-        lq_flows_describe(&check->migration->flows, &check->change,
+    if (prediction->part && prediction->migration) {
+        prediction->change.is_refused = prediction->part->is_refused;
+        lq_flows_describe(&prediction->migration->flows, &prediction->change,
                           &run->consent);
     }
-    lq_survey_enter(&run->survey, check->vhost);
+    lq_survey_enter(&run->survey, prediction->vhost);
     lq_session_use(&own, run->survey.client);
     enum lq_status status = lq_change_guard(
-        session, &check->change, run->migrate && !run->options->dry_run,
+        session, &prediction->change, run->migrate && !run->options->dry_run,
         &run->consent, &losses);
 
     if (status == LQ_OK) {
-        status = lq_refuse_cut_readers(session, &check->change);
+        status = lq_refuse_cut_readers(session, &prediction->change);
     }
     lq_session_close(&own);
-    if (status == LQ_OK && reviews) {
-        status = review(run, check, &losses);
+    if (status == LQ_OK && is_of_plan) {
+        status = add_risks_and_check_keys(run, prediction, &losses);
     }
     return status;
 }

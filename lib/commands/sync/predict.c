@@ -30,7 +30,7 @@ static enum step_phase phase_of(const struct lq_step *step)
 }
 
 /* Sets `after` to the state that the first `count` steps leave. */
-static void take_steps(struct lq_prediction *prediction, size_t count)
+static void predict_after(struct lq_prediction *prediction, size_t count)
 {
     struct lq_steps taken = prediction->steps;
 
@@ -55,16 +55,16 @@ static void add_states(struct lq_prediction *prediction)
         }
         if (step->kind == LQ_STEP_DELETE_RECORD || i + 1 == count ||
             phase_of(step + 1) > phase) {
-            take_steps(prediction, i + 1);
+            predict_after(prediction, i + 1);
             lq_vhost_change_add(&prediction->change, &prediction->after);
         }
     }
 }
 
 /* Sets `before`, from the reading that the steps were planned from, if any. */
-static enum lq_status find_before(struct lq_steps_run *run,
-                                  struct lq_prediction *prediction,
-                                  bool rereads)
+static enum lq_status find_state_before(struct lq_steps_run *run,
+                                        struct lq_prediction *prediction,
+                                        bool rereads)
 {
     const struct lq_run_part *const part = prediction->part;
     const struct lq_live *reading = NULL;
@@ -96,7 +96,7 @@ static void predict_states(const struct lq_steps_run *run,
 
     /* a first deployment has no message to lose, and needs no graphs */
     if (before->queues.count + before->policies.count == 0) {
-        take_steps(prediction, prediction->steps.items.count);
+        predict_after(prediction, prediction->steps.items.count);
         return;
     }
     while (vhost && !lq_str_equal_or_null(vhost->name, prediction->vhost)) {
@@ -148,21 +148,24 @@ enum lq_status lq_run_predict(struct lq_steps_run *run,
 {
     *out = group_steps(steps, run->diags->arena);
     for (size_t i = 0; i < out->count; ++i) {
-        struct lq_prediction *const at = lq_array_pointer(out, i);
+        struct lq_prediction *const prediction = lq_array_pointer(out, i);
 
-        at->part = only;
+        prediction->part = only;
         if (steps == &run->plan.steps) {
-            at->part = lq_run_part_in(run, at->vhost, true);
-            if (!at->part) {
-                at->part = lq_run_part_in(run, at->vhost, false);
+            prediction->part = lq_run_part_in(run, prediction->vhost, true);
+            if (!prediction->part) {
+                prediction->part =
+                    lq_run_part_in(run, prediction->vhost, false);
             }
         }
-        at->migration = at->part ? at->part->migration : NULL;
-        const enum lq_status status = find_before(run, at, only != NULL);
+        prediction->migration =
+            prediction->part ? prediction->part->migration : NULL;
+        const enum lq_status status =
+            find_state_before(run, prediction, only != NULL);
         if (status != LQ_OK) {
             return status;
         }
-        predict_states(run, at);
+        predict_states(run, prediction);
     }
     return lq_arena_status(run->diags->arena, LQ_OK);
 }

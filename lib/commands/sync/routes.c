@@ -44,7 +44,9 @@ static void hold_bindings(struct lq_steps_run *run, struct lq_vhost *vhost,
     vhost->plan = plan;
 }
 
-/* Adds the routes that the steps unbind in a vhost, and that take these over.
+/*
+ * Adds to the set `unbound` the lq_route_id() of each binding that the steps
+ * delete in a vhost, and of each new binding that takes its keys over.
  */
 static void note_unbound(const struct lq_steps_run *run,
                          const struct lq_vhost *vhost, struct lq_map *unbound)

@@ -47,7 +47,8 @@ struct lq_prediction {
     struct lq_live after;
     /* With the states in between; zeroed if `before` has no queue or policy. */
     struct lq_vhost_change change;
-    size_t ordered; /* its last state before an operator policy of apply */
+    /* The index of the last state before an operator policy of apply. */
+    size_t ordered;
 };
 
 struct lq_steps_run {
@@ -198,18 +199,18 @@ enum lq_status lq_run_predict(struct lq_steps_run *run,
                               struct lq_run_part *only,
                               struct lq_array *out) LQ_CHECK;
 
-/* predict.c: that of the plan for a vhost; NULL if no step changes it. */
+/* predict.c: the plan's prediction for a vhost; NULL if no step changes it. */
 const struct lq_prediction *lq_run_prediction(const struct lq_steps_run *run,
                                               const char *vhost);
 
 /*
  * keys_in_use.c: adds an error if publishers use a key that the steps replace,
- * or if that cannot be checked. Sets `*used`, which is NULL before, to the
- * queue that has such a key. Returns as a session does.
+ * or if that cannot be checked. If a queue would lose such messages, sets
+ * `*losing_queue`, which is NULL before. Returns as a session does.
  */
 enum lq_status lq_run_check_keys(struct lq_steps_run *run,
                                  const struct lq_prediction *prediction,
-                                 const char **used) LQ_CHECK;
+                                 const char **losing_queue) LQ_CHECK;
 
 /* unbound.c: whether a queue is bound with the source and key of `binding`. */
 bool lq_is_bound_like(const struct lq_live *live, const char *queue,
@@ -217,11 +218,11 @@ bool lq_is_bound_like(const struct lq_live *live, const char *queue,
 
 /*
  * unbound.c: adds the risks of the unbinds in one vhost, except those of the
- * queue `refused`, which may be NULL.
+ * `refused_queue`, which has its error already, and may be NULL.
  */
 void lq_run_warn_unbound(struct lq_steps_run *run,
                          const struct lq_prediction *prediction,
-                         const char *refused);
+                         const char *refused_queue);
 
 /*
  * losses.c: sets `refused` if steps lose messages that the user has not agreed

@@ -267,7 +267,7 @@ static void note_new_bindings(struct unbinding *it,
 
 void lq_run_warn_unbound(struct lq_steps_run *run,
                          const struct lq_prediction *prediction,
-                         const char *refused)
+                         const char *refused_queue)
 {
     const struct lq_vhost_change *const change = &prediction->change;
     const struct lq_steps *const steps = &prediction->steps;
@@ -287,7 +287,7 @@ void lq_run_warn_unbound(struct lq_steps_run *run,
         /* the deletion of an exchange, or of a bucket, has a risk of its own */
         if (step->kind == LQ_STEP_UNBIND && step->role != LQ_ROLE_RETRY &&
             lq_live_exchange(it.after->live, it.binding->source) &&
-            !lq_str_equal_or_null(it.binding->destination, refused)) {
+            !lq_str_equal_or_null(it.binding->destination, refused_queue)) {
             warn_of_unbinding(&it, step->prunes);
         }
     }

@@ -188,7 +188,6 @@ static void sum_up(const struct lq_stock_list *list,
         const int64_t age = row->scan && row->scan->source != LQ_AGE_UNKNOWN
                                 ? lq_unix_millis() - row->scan->oldest_millis
                                 : 0;
-
         const bool is_counted =
             row->ready.known && (row->held.known || out->ready_only);
 

@@ -191,34 +191,35 @@ enum lq_status lq_reading_warn_of_held(struct lq_session *session,
 {
     const struct lq_queue_node *const node =
         session->graph ? lq_graph_node(session->graph, queue) : NULL;
-    struct lq_map all = {.arena = NULL};
+    struct lq_map vhost_totals = {.arena = NULL}; /* read on first use */
     enum lq_status status = LQ_OK;
 
     if (!node) {
         return LQ_OK;
     }
-    for (const struct lq_queue_edge *at = node->in; at && status == LQ_OK;
-         at = at->next_in) {
-        const char *const name = at->from->queue->name;
-        const struct lq_queue_limits limits = lq_limits_of(&at->from->facts);
+    for (const struct lq_queue_edge *edge = node->in; edge && status == LQ_OK;
+         edge = edge->next_in) {
+        const char *const source = edge->from->queue->name;
+        const struct lq_queue_limits limits = lq_limits_of(&edge->from->facts);
         const bool repeats_source =
-            at->next_in && at->next_in->from == at->from;
+            edge->next_in && edge->next_in->from == edge->from;
 
         if (!limits.at_least_once || repeats_source) {
             continue;
         }
-        if (!all.arena) {
+        if (!vhost_totals.arena) {
             status = lq_totals_read(session->management, session->live.vhost,
-                                    session->diags, &all);
+                                    session->diags, &vhost_totals);
         }
-        const struct lq_queue_totals totals = lq_totals_of(&all, name);
+        const struct lq_queue_totals totals =
+            lq_totals_of(&vhost_totals, source);
         const uint64_t held = lq_totals_held(&totals).value;
 
         if (held > 0) {
             lq_warning(session->diags, NULL,
                        "queue '%s' holds %s%s for queue '%s', to arrive some "
                        "minutes after there is room",
-                       name, limits.has_delayed_retry ? "up to " : "",
+                       source, limits.has_delayed_retry ? "up to " : "",
                        lq_counted(session->diags->arena, held, "more message"),
                        queue);
         }

@@ -42,8 +42,9 @@ struct lq_target_queue {
     uint64_t body_bytes;
     uint64_t property_bytes;
     size_t delayed; /* messages with a future delivery time */
-    uint64_t held;  /* in a queue that drops its head; set by lq_preflight() */
-    /* What it holds for its own dead-letter queue; set by lq_preflight(). */
+    /* Set by lq_preflight(): what the queue holds back, if it drops its head,
+       and what it holds for its own dead-letter queue. */
+    uint64_t held;
     uint64_t dead_letters;
     size_t inferred;   /* messages whose origin no header names */
     size_t rekeyed;    /* messages that get another routing key */

@@ -22,7 +22,7 @@ struct lq_held_stats {
     uint64_t due_in_millis; /* of the last delayed message */
 };
 
-/* A run that needs a queue to get empty. */
+/* A queue that a run needs empty, and how long the run may wait for that. */
 struct lq_delayed_query {
     const struct lq_depth *depth;
     const struct lq_queue_limits *limits;
@@ -33,11 +33,11 @@ struct lq_delayed_query {
 enum lq_delayed_verdict {
     LQ_DELAYED_OPEN,     /* read the depth again */
     LQ_DELAYED_PASS,     /* the run can wait for all that the queue holds */
-    LQ_DELAYED_TOO_LATE, /* it would give up before the last is due */
-    LQ_DELAYED_UNKNOWN   /* no statistics say when they are due */
+    LQ_DELAYED_TOO_LATE, /* the last message is due after the run gives up */
+    LQ_DELAYED_UNKNOWN   /* no statistics say when the messages are due */
 };
 
-/* Pure. */
+/* Whether the run can wait for a queue's held messages. Pure. */
 enum lq_delayed_verdict lq_delayed_judge(const struct lq_delayed_query *query,
                                          const struct lq_held_stats *stats,
                                          struct lq_version broker);

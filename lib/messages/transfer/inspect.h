@@ -34,7 +34,7 @@ struct lq_inspection {
     uint64_t with_ttl; /* messages with any expiration */
     uint64_t amqp10;   /* messages with signs of an AMQP 1.0 publisher */
     uint64_t timed;    /* messages with any lq_delivery_time() */
-    uint64_t delayed;  /* those for which that was in the future */
+    uint64_t delayed;  /* of `timed`, those that were not yet due */
     int64_t due_at;    /* the latest of these times; 0: none */
     bool is_whole;     /* lq_inspect_queue() has seen each ready message */
 };

@@ -270,8 +270,8 @@ static enum lq_status check_polled(const struct lq_stage *stage)
  * An unproven deletion trusts the count of ready messages, which lacks those
  * with a future delivery time. Obstructed unless totals from now on show none.
  */
-static enum lq_status check_undelayed(const struct lq_switch_run *run,
-                                      const struct lq_stage *stage)
+static enum lq_status require_no_delayed(const struct lq_switch_run *run,
+                                         const struct lq_stage *stage)
 {
     struct lq_session *const session = run->execution->session;
     struct lq_array depths = {.item_size = sizeof(struct lq_depth)};
@@ -328,7 +328,7 @@ static enum lq_status prepare(struct lq_switch_run *run,
     enum lq_status status = check_alarm(run);
 
     if (status == LQ_OK) {
-        status = check_undelayed(run, stage);
+        status = require_no_delayed(run, stage);
     }
     if (status == LQ_OK) {
         status = lq_closing_keys_write(stage, &attempt->consumers.closings,
