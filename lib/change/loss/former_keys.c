@@ -7,13 +7,10 @@
 #include "core/routing/worker.h"
 #include "core/state/planned.h"
 #include "core/state/rekeyed.h"
+#include "messages/dlq/routing.h"
 #include "messages/format/letter.h"
 
-#include <stdio.h>
 #include <string.h>
-
-/* Room for the name of an exchange or queue, or for a routing key. */
-#define NAME_SIZE (UINT8_MAX + 1)
 
 /* One call of lq_former_keys_find(). */
 struct key_search {
@@ -477,14 +474,6 @@ static bool queue_loses_message(const struct lq_queue_graph *after,
     return !will_reach(after, routed, queue->new_name);
 }
 
-/* Returns `out`, which gets a name or key of a message as a string. */
-static const char *as_text(struct lq_bytes bytes, char out[NAME_SIZE])
-{
-    (void)snprintf(out, NAME_SIZE, "%.*s", (int)bytes.length,
-                   bytes.length > 0 ? (const char *)bytes.at : "");
-    return out;
-}
-
 /*
  * Whether the broker has dead-lettered a message to `exchange`, as when a retry
  * returns. The run keeps the routes of waiting messages by other checks.
@@ -494,11 +483,10 @@ static bool is_dead_letter(const struct lq_queue_graph *graph,
                            const char *exchange)
 {
     struct lq_letter letter;
-    char name[NAME_SIZE];
 
     lq_letter_read(message, "", &letter);
     const struct lq_queue_node *const source =
-        lq_graph_node(graph, as_text(letter.origin.newest.queue, name));
+        lq_graph_node(graph, lq_short_text_of(letter.origin.newest.queue).text);
     return source && lq_str_equal_or_null(source->exchange, exchange);
 }
 
@@ -523,18 +511,18 @@ const struct lq_rekeyed_queue *
 lq_former_keys_judge(const struct lq_former_keys *keys,
                      const struct lq_message *message)
 {
-    char texts[2][NAME_SIZE];
-    const char *const exchange = as_text(message->exchange, texts[0]);
-    const struct lq_routing_key key =
-        LQ_EXACT_KEY(as_text(message->routing_key, texts[1]));
+    const struct lq_short_text exchange = lq_short_text_of(message->exchange);
+    const struct lq_short_text routing_key =
+        lq_short_text_of(message->routing_key);
+    const struct lq_routing_key key = LQ_EXACT_KEY(routing_key.text);
 
-    if (is_dead_letter(keys->before, message, exchange)) {
+    if (is_dead_letter(keys->before, message, exchange.text)) {
         return NULL;
     }
     const struct routed_message routed = {
         message, key.text,
-        lq_router_route_fully(keys->before->router, exchange, key),
-        lq_router_route_fully(keys->after->router, exchange, key)};
+        lq_router_route_fully(keys->before->router, exchange.text, key),
+        lq_router_route_fully(keys->after->router, exchange.text, key)};
     /* such a message has come by a further key, in its header CC or BCC */
     const bool has_other_key = !matches_own_key(keys, key);
 

@@ -6,6 +6,7 @@
 #include "core/base/hooks.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
+#include "messages/dlq/routing.h"
 
 #include <unistd.h>
 
@@ -79,19 +80,6 @@ static void advise_on_key(const struct lq_steps_run *run,
     lq_way_out(run->diags, STOP_PUBLISHERS);
 }
 
-static void refuse_key(const struct lq_rekeyed_queue *queue,
-                       const struct lq_message *message, struct lq_diags *diags)
-{
-    lq_error(diags, NULL,
-             "messages still arrive with key '%s' of exchange '%s', and would "
-             "no longer reach queue '%s'",
-             lq_strndup(diags->arena, (const char *)message->routing_key.at,
-                        message->routing_key.length),
-             lq_strndup(diags->arena, (const char *)message->exchange.at,
-                        message->exchange.length),
-             queue->name);
-}
-
 /* Adds the error of a check that has not been made. */
 static void refuse_unchecked(const struct lq_live_binding *binding,
                              const char *reason, struct lq_diags *diags)
@@ -136,7 +124,12 @@ static enum lq_status watch_messages(struct lq_session *session,
             lq_former_keys_judge(keys, &delivery.message);
 
         if (queue) {
-            refuse_key(queue, &delivery.message, session->diags);
+            lq_error(session->diags, NULL,
+                     "messages still arrive with key '%s' of exchange '%s', "
+                     "and would no longer reach queue '%s'",
+                     lq_short_text_of(delivery.message.routing_key).text,
+                     lq_short_text_of(delivery.message.exchange).text,
+                     queue->name);
             *losing_queue = queue->name;
             return LQ_OK;
         }

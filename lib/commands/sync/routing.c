@@ -60,16 +60,6 @@ static bool may_change_exchanges(const struct lq_steps *steps)
     return false;
 }
 
-/* The reading of a vhost that no step changes; NULL if there is none. */
-static const struct lq_live *reading_of(const struct lq_steps_run *run,
-                                        const struct lq_vhost *vhost)
-{
-    const struct lq_run_part *const migrated =
-        lq_run_part_in(run, vhost->name, true);
-
-    return migrated ? &migrated->before : lq_run_reading(run, vhost);
-}
-
 static enum lq_status check_vhost(struct lq_steps_run *run,
                                   const struct lq_vhost_pair *pair,
                                   struct lq_introduced *errors)
@@ -79,7 +69,10 @@ static enum lq_status check_vhost(struct lq_steps_run *run,
         lq_run_prediction(run, vhost->name);
 
     if (!prediction) {
-        const struct lq_live *const live = reading_of(run, vhost);
+        const struct lq_run_part *const migrated =
+            lq_run_part_in(run, vhost->name, true);
+        const struct lq_live *const live =
+            migrated ? &migrated->before : lq_run_reading(run, vhost);
 
         if (!run->migrate || !live || !live->arena) {
             return LQ_OK;
