@@ -1,7 +1,6 @@
 #include "compare/findings/shadow.h"
 
 #include "compare/findings/compare.h"
-#include "compare/findings/index.h"
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 #include "core/model/names.h"
@@ -282,7 +281,7 @@ struct shadow {
                                    those with a dead-letter exchange; empty if
                                    no policy has that key */
     struct lq_map defined_names;
-    struct lq_plan_index index; /* of the plan; built on first use */
+    struct lq_map forgettable; /* bool by policy: see can_be_forgotten() */
     /* The keys that the last policies have, a bit each: see keys_of(). */
     const struct lq_live_policy *last[2];
     unsigned last_keys;
@@ -314,24 +313,20 @@ static bool is_forgotten(const struct shadow *shadow,
                          policy->name);
 }
 
-/* The files cannot forget the name of an object that they declare. */
+/* Remembers lq_may_forget(), since one policy may shadow every queue. */
 static bool can_be_forgotten(struct shadow *shadow, const char *name)
 {
-    if (!shadow->index.maps[0].arena) {
-        struct lq_topology named = *shadow->plan;
+    const bool *const known = lq_map_get(&shadow->forgettable, name);
 
-        named.binding_count = 0; /* a binding has no name */
-        shadow->index = lq_plan_index_of(&named, shadow->differ.arena);
+    if (known) {
+        return *known;
     }
-    for (size_t i = 0; i < LQ_VHOST; ++i) {
-        const struct lq_indexed *const object =
-            lq_map_get(&shadow->index.maps[i], name);
+    const bool answer = lq_may_forget(lq_whole(shadow->plan), name);
 
-        if (object && object->ownership != LQ_EXTERNAL) {
-            return false;
-        }
-    }
-    return true;
+    shadow->forgettable.arena = shadow->differ.arena;
+    lq_map_keep(&shadow->forgettable, name,
+                lq_clone(shadow->differ.arena, &answer, sizeof(answer)));
+    return answer;
 }
 
 /* Whether there is a policy, and this was not yet said of it. */

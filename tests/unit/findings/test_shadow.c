@@ -524,17 +524,21 @@ static struct lq_topology *own_plan(struct scene *scene)
     return plan;
 }
 
-/* Lets the files forget one name, in one virtual host or in all. */
-static void forget(struct scene *scene, const char *name, const char *vhost)
+static void set_removal(struct scene *scene, struct lq_removal removal)
 {
     struct lq_arena *const arena = &scene->fixture->arena;
     struct lq_removals *const removals = lq_alloc(arena, sizeof(*removals));
-    const struct lq_removal removal = {LQ_FORGET, name, .vhost = vhost};
 
     lq_map_init(&removals->by_name, arena);
-    lq_map_keep(&removals->by_name, name,
+    lq_map_keep(&removals->by_name, removal.name,
                 lq_clone(arena, &removal, sizeof(removal)));
     own_plan(scene)->removals = removals;
+}
+
+/* Lets the files forget one name, in one virtual host or in all. */
+static void forget(struct scene *scene, const char *name, const char *vhost)
+{
+    set_removal(scene, (struct lq_removal){LQ_FORGET, name, .vhost = vhost});
 }
 
 /* Gives the files a policy that the broker has. */
@@ -607,6 +611,17 @@ static void does_not_advise_to_forget_a_name_that_is_declared(void **state)
     open_scene(&scene, *state);
     add_policy(&scene.live, "k ^k$", 0, "expires=5");
     assert_finding(&scene, "queue-shadowed k expires - 5 k");
+    assert_false(advises(&scene, "forget"));
+}
+
+static void does_not_advise_to_forget_a_name_that_is_retired(void **state)
+{
+    struct scene scene;
+
+    open_scene(&scene, *state);
+    add_policy(&scene.live, "a ^k$", 0, "expires=5");
+    set_removal(&scene, (struct lq_removal){LQ_RETIRE, "a", .vhost = NULL});
+    assert_finding(&scene, "queue-shadowed k expires - 5 a");
     assert_false(advises(&scene, "forget"));
 }
 
@@ -820,6 +835,7 @@ int main(void)
         TEST(notes_the_alternate_exchange_of_a_forgotten_policy),
         TEST(forgets_a_policy_only_in_the_named_vhost),
         TEST(does_not_advise_to_forget_a_name_that_is_declared),
+        TEST(does_not_advise_to_forget_a_name_that_is_retired),
         TEST(expects_a_policy_of_the_files_on_the_queue_of_an_entry),
         TEST(finds_that_a_forgotten_policy_displaces_one_of_ours),
         TEST(compares_no_key_under_too_many_winners),
