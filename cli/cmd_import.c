@@ -7,7 +7,6 @@
 #include "watch.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static const struct option_row queue_option = {
     .name = "queue",

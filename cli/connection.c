@@ -4,7 +4,6 @@
 #include "consumer.h"
 #include "contradiction.h"
 #include "core/base/text.h"
-#include "definitions.h"
 #include "input.h"
 #include "secret.h"
 #include "target.h"

@@ -11,7 +11,6 @@
 #include "core/state/planned.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /*
  * Whether `lilyq policies` made it for a queue like a DLQ, which has no
@@ -296,14 +295,14 @@ static bool is_defined(const struct shadow *shadow,
 {
     const struct lq_topology *const plan = shadow->plan;
 
-    for (size_t i = 0; policy && by_operator && i < plan->operator_policy_count;
-         ++i) {
-        if (lq_str_equal(plan->operator_policies[i].name, policy->name)) {
-            return true;
-        }
+    if (!policy) {
+        return false;
     }
-    return policy && !by_operator &&
-           lq_map_get(&shadow->defined_names, policy->name);
+    if (by_operator) {
+        return lq_policy_among(plan->operator_policies,
+                               plan->operator_policy_count, policy->name);
+    }
+    return lq_map_get(&shadow->defined_names, policy->name);
 }
 
 static bool is_forgotten(const struct shadow *shadow,

@@ -43,9 +43,8 @@ static bool displaces(const struct lq_live_policy *own,
 
         if (!lq_live_argument(&own->definition, key)) {
             lacks_key = true;
-        } else if (!lq_str_equal(key, "message-ttl") &&
-                   !lq_str_equal(key, "delivery-limit") &&
-                   !lq_str_equal(key, "dead-letter-strategy") &&
+        } else if (!lq_is_own_key(LQ_ROLE_DEAD_LETTER, key) &&
+                   !lq_is_own_key(LQ_ROLE_MAIN, key) &&
                    !lq_has_prefix(key, "ha-")) {
             return false; /* only a repetition gives it this key */
         }

@@ -3,7 +3,6 @@
 #include "compare/import/policies.h"
 #include "compare/import/sections.h"
 #include "core/base/text.h"
-#include "core/model/names.h"
 #include "core/model/schema.h"
 #include "plan/entries/spelling.h"
 

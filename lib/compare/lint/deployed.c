@@ -1,7 +1,6 @@
 #include "compare/lint/deployed.h"
 
 #include "compare/findings/neighbours.h"
-#include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/policy/transition.h"
@@ -133,8 +132,7 @@ struct lq_live lq_live_assumed_bound(const struct lq_topology *plan,
                                      const struct lq_live *live,
                                      struct lq_arena *arena)
 {
-    struct topology_parts parts = no_parts;
-    struct lq_topology bound = {.policy_count = 0};
+    struct lq_array bindings = {.item_size = sizeof(struct lq_binding)};
     struct lq_live out = *live;
 
     for (size_t i = 0; i < plan->binding_count; ++i) {
@@ -146,10 +144,12 @@ struct lq_live lq_live_assumed_bound(const struct lq_topology *plan,
                             : lq_live_queue(live, at->destination) != NULL;
 
         if (has_source && has_destination) {
-            lq_array_add(&parts.bindings, at, arena);
+            lq_array_add(&bindings, at, arena);
         }
     }
-    set_parts(&bound, &parts);
+    const struct lq_topology bound = {.bindings = bindings.items,
+                                      .binding_count = bindings.count};
+
     lq_arena_note(arena, lq_live_as_planned(&bound, live, arena, &out));
     return out;
 }

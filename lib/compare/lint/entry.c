@@ -5,7 +5,6 @@
 #include "core/state/live.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 /* "1000 ms" or "1000 to 4000 ms" */
 static const char *delays(struct lq_lint_run *run,

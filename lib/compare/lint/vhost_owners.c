@@ -10,18 +10,13 @@
 static const struct lq_policy *find_policy(const struct lq_topology *plan,
                                            const struct lq_setting *setting)
 {
-    const bool of_operator = setting->source == LQ_SET_BY_OPERATOR_POLICY;
-    const struct lq_policy *const list =
-        of_operator ? plan->operator_policies : plan->policies;
-    const size_t count =
-        of_operator ? plan->operator_policy_count : plan->policy_count;
+    const char *const name = setting->policy->name;
 
-    for (size_t i = 0; i < count; ++i) {
-        if (lq_str_equal(list[i].name, setting->policy->name)) {
-            return &list[i];
-        }
+    if (setting->source == LQ_SET_BY_OPERATOR_POLICY) {
+        return lq_policy_among(plan->operator_policies,
+                               plan->operator_policy_count, name);
     }
-    return NULL;
+    return lq_policy_among(plan->policies, plan->policy_count, name);
 }
 
 /* Whether a queue loses messages to the limit that is set for an argument. */

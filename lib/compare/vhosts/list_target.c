@@ -1,6 +1,5 @@
 #include "compare/vhosts/list_target.h"
 
-#include "core/base/percent.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 #include "core/model/removal.h"

@@ -34,17 +34,6 @@ const struct lq_removal *lq_queue_removal(const struct lq_topology *plan,
                      lq_name_entry(queue, plan->removals->by_name.arena));
 }
 
-static bool has_policy(const struct lq_policy *policies, size_t count,
-                       const char *name)
-{
-    for (size_t i = 0; i < count; ++i) {
-        if (lq_str_equal(policies[i].name, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool lq_may_forget(const struct lq_topology *plan, const char *name)
 {
     for (size_t i = 0; i < plan->queue_count; ++i) {
@@ -62,9 +51,9 @@ bool lq_may_forget(const struct lq_topology *plan, const char *name)
             return false;
         }
     }
-    return !has_policy(plan->policies, plan->policy_count, name) &&
-           !has_policy(plan->operator_policies, plan->operator_policy_count,
-                       name) &&
+    return !lq_policy_among(plan->policies, plan->policy_count, name) &&
+           !lq_policy_among(plan->operator_policies,
+                            plan->operator_policy_count, name) &&
            !lq_removal_of(plan, LQ_RETIRE, plan->vhost, name);
 }
 

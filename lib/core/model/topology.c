@@ -74,6 +74,17 @@ int lq_compare_names(const void *left, const void *right)
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
+const struct lq_policy *lq_policy_among(const struct lq_policy *policies,
+                                        size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; ++i) {
+        if (lq_str_equal(policies[i].name, name)) {
+            return &policies[i];
+        }
+    }
+    return NULL;
+}
+
 const struct lq_argument *lq_argument_find(const struct lq_argument *arguments,
                                            size_t count, const char *key)
 {

@@ -306,6 +306,10 @@ bool lq_queue_is_quorum(const struct lq_queue *queue);
  */
 int lq_compare_names(const void *left, const void *right);
 
+/* Returns the policy of that name, or NULL. */
+const struct lq_policy *lq_policy_among(const struct lq_policy *policies,
+                                        size_t count, const char *name);
+
 /* Returns the argument with that key, or NULL. */
 const struct lq_argument *lq_argument_find(const struct lq_argument *arguments,
                                            size_t count, const char *key);

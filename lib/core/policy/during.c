@@ -10,8 +10,6 @@
 #include "core/state/owners.h"
 #include "core/state/planned.h"
 
-#include <string.h>
-
 #define RETIREMENT_PREFIX "lilyq.retired."
 
 /* The most queues that one policy names. */

@@ -7,7 +7,6 @@
 #include "core/model/arguments.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* Policy keys that a type of queue does not support, from RabbitMQ's lists. */
 static const struct {

@@ -196,8 +196,10 @@ bool lq_is_policy_of_entry(const struct lq_live_policy *policy,
            lq_has_prefix(policy->name, LQ_OWN_POLICY_PREFIX);
 }
 
-struct lq_queue_facts lq_facts_of_name(const struct lq_policies *policies,
-                                       enum lq_target target, const char *name)
+/* The facts of a queue or exchange; without arguments if the state lacks it. */
+static struct lq_queue_facts facts_of_name(const struct lq_policies *policies,
+                                           enum lq_target target,
+                                           const char *name)
 {
     const struct lq_live *const live = policies->live;
     const struct lq_live_exchange *const exchange =
@@ -216,9 +218,10 @@ struct lq_queue_facts lq_facts_of_name(const struct lq_policies *policies,
     return facts;
 }
 
-bool lq_lacks_setting(const struct lq_queue_facts *actual,
-                      const struct lq_live_policy *wanted,
-                      struct lq_arena *arena)
+/* Whether `wanted` would put a value in force that an object does not have. */
+static bool lacks_setting(const struct lq_queue_facts *actual,
+                          const struct lq_live_policy *wanted,
+                          struct lq_arena *arena)
 {
     struct lq_queue_facts expected = *actual;
 
@@ -304,7 +307,7 @@ static void judge(struct rival_search *search, struct lq_meeting met,
         lq_map_get(&search->defined.policies.by_name, own->name);
 
     facts.in_force.policy.policy = met.other;
-    if (is_tie && !lq_lacks_setting(&facts, own, search->arena)) {
+    if (is_tie && !lacks_setting(&facts, own, search->arena)) {
         return;
     }
     const bool is_cut =
@@ -332,7 +335,7 @@ static void check_object(struct rival_search *search, enum lq_target target,
                          const char *name, const struct lq_logical *logical)
 {
     const struct lq_queue_facts facts =
-        lq_facts_of_name(&search->future, target, name);
+        facts_of_name(&search->future, target, name);
     const struct lq_winner *const found = &facts.in_force.policy;
     struct lq_meeting met = {.queue = name,
                              .of_exchanges = target == LQ_TARGET_EXCHANGE};

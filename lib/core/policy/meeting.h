@@ -93,15 +93,6 @@ struct lq_live lq_live_as_defined(const struct lq_live *live,
 bool lq_is_policy_of_entry(const struct lq_live_policy *policy,
                            const struct lq_logical *logical);
 
-/* The facts of a queue or exchange; without arguments if the state lacks it. */
-struct lq_queue_facts lq_facts_of_name(const struct lq_policies *policies,
-                                       enum lq_target target, const char *name);
-
-/* Whether `wanted` would put a value in force that an object does not have. */
-bool lq_lacks_setting(const struct lq_queue_facts *actual,
-                      const struct lq_live_policy *wanted,
-                      struct lq_arena *arena);
-
 /*
  * Lists where another policy is, or may be, in force instead of a policy of the
  * files once these are set. On a queue that they do not declare, only a lost

@@ -147,10 +147,8 @@ static bool was_defined(const struct lq_policy_planner *planner,
             !lq_str_equal_or_null(at->vhost, planner->live->vhost)) {
             continue;
         }
-        for (size_t i = 0; i < at->policy_count; ++i) {
-            if (lq_str_equal(at->policies[i].name, name)) {
-                return true;
-            }
+        if (lq_policy_among(at->policies, at->policy_count, name)) {
+            return true;
         }
     }
     return false;

@@ -3,8 +3,6 @@
 #include "core/base/text.h"
 #include "core/model/arguments.h"
 
-#include <string.h>
-
 #define DELIVERY_LIMIT "x-delivery-limit"
 
 static const struct lq_setting unset = {.number = -1};

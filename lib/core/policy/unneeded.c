@@ -98,10 +98,8 @@ static struct lq_map find_needed(const struct lq_topology *plan,
 bool lq_may_end_own_policy(const struct lq_topology *files,
                            const struct lq_live *live, const char *name)
 {
-    for (size_t i = 0; i < files->policy_count; ++i) {
-        if (lq_str_equal(files->policies[i].name, name)) {
-            return false;
-        }
+    if (lq_policy_among(files->policies, files->policy_count, name)) {
+        return false;
     }
     return !lq_removal_of(files, LQ_FORGET, live->vhost, name) &&
            !lq_other_owner(live, files->owner,

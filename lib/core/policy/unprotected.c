@@ -1,6 +1,5 @@
 #include "core/policy/unprotected.h"
 
-#include "core/base/text.h"
 #include "core/policy/meeting.h"
 #include "core/policy/own_policies.h"
 #include "core/policy/risk.h"

@@ -1,6 +1,5 @@
 #include "plan/entries/ignores.h"
 
-#include "core/base/text.h"
 #include "core/json/stream.h"
 #include "core/json/value.h"
 #include "core/model/remark.h"
