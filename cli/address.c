@@ -70,8 +70,10 @@ const char *address_of_api(struct lq_arena *arena, const char *url)
         .management_url = url, .username = "", .password = ""};
     struct lilyq_target target;
 
-    return url && address_find(arena, connection, &target) ? target.management
-                                                           : NULL;
+    if (!url || !address_find(arena, connection, &target)) {
+        return NULL;
+    }
+    return target.management;
 }
 
 bool address_names_vhost(const char *url)

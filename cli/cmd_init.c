@@ -124,8 +124,10 @@ static const char *value_of(const struct lq_key *key, const char *owner,
     if (key == lq_key_of(LQ_QUEUE_TYPE)) {
         return "quorum";
     }
-    return key->required || key == lq_key_of(LQ_RETRY_ATTEMPTS) ? key->example
-                                                                : NULL;
+    if (key->required || key == lq_key_of(LQ_RETRY_ATTEMPTS)) {
+        return key->example;
+    }
+    return NULL;
 }
 
 /* Keys that belong together are printed together, in the schema's order. */

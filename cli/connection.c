@@ -435,7 +435,9 @@ static const char *locate_file_vhost(struct search *search,
     if (files->url && !files->addresses) {
         return NULL;
     }
-    if (find_file_vhost(search, &vhost) != EXIT_DONE || search->is_assumed) {
+    const enum exit_code code = find_file_vhost(search, &vhost);
+
+    if (code != EXIT_DONE || search->is_assumed) {
         return NULL;
     }
     if (vhost || search->is_unplanned) {
@@ -1063,11 +1065,14 @@ static enum exit_code check_api_host(const struct search *search,
     if (!api || api->has_password) {
         return EXIT_DONE;
     }
-    if (choice->management != SOURCE_SECTION && has_files_password(search)) {
+    if (choice->management != SOURCE_SECTION) {
+        if (!has_files_password(search)) {
+            return EXIT_DONE;
+        }
         return contradiction_check_password(invocation, &search->files, target,
                                             search->management_source);
     }
-    if (choice->management != SOURCE_SECTION || choice->url != SOURCE_OPTION) {
+    if (choice->url != SOURCE_OPTION) {
         return EXIT_DONE;
     }
     /* the files vouch for the host of their API only beside their own URL */

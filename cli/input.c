@@ -445,8 +445,10 @@ static void add_definitions_file(struct invocation *invocation,
     const char *const earlier = option_named(invocation, "against");
 
     /* lint decides in input_default_to_definitions() */
-    if (loading->status != LILYQ_OK || invocation->command->traits.lints ||
-        input_has_entries(invocation) || !can_take_definitions(invocation) ||
+    if (loading->status != LILYQ_OK || invocation->command->traits.lints) {
+        return;
+    }
+    if (input_has_entries(invocation) || !can_take_definitions(invocation) ||
         !has_definitions(invocation, DEFINITIONS_FILE)) {
         return;
     }
@@ -714,16 +716,20 @@ static void name_nearby_files(const struct invocation *invocation,
         return;
     }
     add_settings_files(invocation, loading);
-    if ((needs_entries || traits->runs_commands) && !is_named && has_entries) {
+    if (is_named) {
+        const bool wants_topology = needs_entries && !traits->finds_queues;
+
+        if (wants_topology && !has_topology &&
+            lilyq_error_count(invocation->run) == 0) {
+            add_topology_files(invocation, loading);
+        }
+    } else if (has_entries && (needs_entries || traits->runs_commands)) {
         add_directory(invocation, loading);
     }
-    if (needs_entries && is_named && !has_topology &&
-        lilyq_error_count(invocation->run) == 0 && !traits->finds_queues) {
-        add_topology_files(invocation, loading);
-    }
-    if (lilyq_set_option_text(invocation->run, LILYQ_OPTION_NEARBY_FILES,
-                              loading->nearby) == LILYQ_NOMEM ||
-        invocation->arena->failed) {
+    const enum lilyq_status status = lilyq_set_option_text(
+        invocation->run, LILYQ_OPTION_NEARBY_FILES, loading->nearby);
+
+    if (status == LILYQ_NOMEM || invocation->arena->failed) {
         loading->status = LILYQ_NOMEM;
     }
 }

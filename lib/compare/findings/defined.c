@@ -340,9 +340,13 @@ void lq_diff_untyped_queues(const struct lq_topology *plan,
             lq_live_queue(live, queue->name);
         const char *const type = lq_queue_type_under(queue, fallback);
 
-        if (queue->ownership == LQ_EXTERNAL || lq_queue_type_name(queue) ||
-            !actual || !lq_str_equal_or_null(actual->type, "classic") ||
-            lq_str_equal(type, "classic")) {
+        if (queue->ownership == LQ_EXTERNAL || lq_queue_type_name(queue)) {
+            continue;
+        }
+        const bool is_classic =
+            actual && lq_str_equal_or_null(actual->type, "classic");
+
+        if (!is_classic || lq_str_equal(type, "classic")) {
             continue;
         }
         struct lq_differ differ = {live, arena, diff, lq_about_queue(queue)};

@@ -285,10 +285,15 @@ static void find_policies(struct listed_search *search,
         const bool may_be_wanted = (lq_has_v2_part(plan) || plan->spared) &&
                                    lq_has_prefix(name, LQ_OWN_POLICY_PREFIX);
 
-        if (lq_map_get(&search->left, line) &&
-            (!may_be_wanted || lq_map_get(&orphaned, name)) &&
-            (may_be_wanted ||
-             !serves_others(search, lq_live_policy_at(policies, i)))) {
+        if (!lq_map_get(&search->left, line)) {
+            continue;
+        }
+        const bool has_left =
+            may_be_wanted
+                ? lq_map_get(&orphaned, name) != NULL
+                : !serves_others(search, lq_live_policy_at(policies, i));
+
+        if (has_left) {
             add_left(search,
                      (struct lq_finding){.code = LQ_POLICY_ORPHANED,
                                          .resource = LQ_POLICY,

@@ -118,8 +118,10 @@ static const struct lq_queue_edge *check_key(struct shared_search *search,
 
         shared.queue = lq_map_get(&search->chosen, name);
         if (!at->certain || !shared.queue ||
-            lq_map_get(&search->others, name) ||
-            !(shared.is_retry || shared.queue->role == LQ_ROLE_DEAD_LETTER)) {
+            lq_map_get(&search->others, name)) {
+            continue;
+        }
+        if (!shared.is_retry && shared.queue->role != LQ_ROLE_DEAD_LETTER) {
             continue;
         }
         const char *const route =

@@ -427,6 +427,16 @@ static bool has_keys(const struct lq_live *live, const struct lq_binding *added,
     return false;
 }
 
+/* Whether a new topic binding takes keys that the queue of `former` loses. */
+static bool takes_topic_keys(const struct lq_new_routes *routes,
+                             const struct lq_binding *added,
+                             const struct lq_binding *former)
+{
+    return lq_pattern_takes_over(routes->plan, former, added->routing_key) &&
+           !has_keys(routes->live, added, former) &&
+           !keeps_keys(routes->plan, former, added->routing_key);
+}
+
 struct lq_array lq_routes_taking(const struct lq_new_routes *routes,
                                  const struct lq_binding *former)
 {
@@ -443,8 +453,10 @@ struct lq_array lq_routes_taking(const struct lq_new_routes *routes,
     if (same && !(is_topic && has_keys(routes->live, same, former))) {
         lq_array_add(&taking, &same, arena);
     }
-    if (!is_topic && (!lq_str_equal_or_null(type, "fanout") ||
-                      keeps_keys(routes->plan, former, NULL))) {
+    if (!is_topic && !lq_str_equal_or_null(type, "fanout")) {
+        return taking;
+    }
+    if (!is_topic && keeps_keys(routes->plan, former, NULL)) {
         return taking;
     }
     for (size_t i = 0; i < routes->list.count; ++i) {
@@ -454,10 +466,7 @@ struct lq_array lq_routes_taking(const struct lq_new_routes *routes,
             lq_str_equal(at->destination, former->destination)) {
             continue;
         }
-        if (!is_topic ||
-            (lq_pattern_takes_over(routes->plan, former, at->routing_key) &&
-             !has_keys(routes->live, at, former) &&
-             !keeps_keys(routes->plan, former, at->routing_key))) {
+        if (!is_topic || takes_topic_keys(routes, at, former)) {
             lq_array_add(&taking, &at, arena);
         }
     }

@@ -130,9 +130,11 @@ static const char *find_setting(const struct lq_queue_graph *graph,
             continue; /* the queue of an entry has this limit too */
         }
         /* lilyq's policy displaces one below 0, and repeats any other */
-        if (setting.source == LQ_SET_BY_ARGUMENT ||
-            (setting.source == LQ_SET_BY_POLICY &&
-             setting.policy->priority < 0 && lq_queue_is(node, "quorum"))) {
+        const bool is_displaced = setting.source == LQ_SET_BY_POLICY &&
+                                  setting.policy->priority < 0 &&
+                                  lq_queue_is(node, "quorum");
+
+        if (setting.source == LQ_SET_BY_ARGUMENT || is_displaced) {
             return lq_format(graph->arena, "an entry has no key for its %s",
                              keys[i] + 2);
         }

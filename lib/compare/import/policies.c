@@ -118,20 +118,26 @@ static void note_queue(struct evidence *evidence, const char *entry,
         lq_policies_find(policies, target, queue).policy.policy;
     const bool is_dlq = lq_str_equal(suffix, LQ_DEAD_LETTER_QUEUE_SUFFIX);
     const bool is_own = policy && lq_is_own_policy(policy);
-    const bool repeats =
-        is_own && note_priority(evidence, target, queue, policy);
+    const bool needs_own =
+        target == LQ_TARGET_QUORUM && (!is_dlq || evidence->has_dlq_limit);
+    const bool is_foreign = policy && !is_own;
+    bool repeats = false;
 
-    if (policy && !is_own && policy->priority >= 0 &&
-        target == LQ_TARGET_QUORUM && (!is_dlq || evidence->has_dlq_limit)) {
+    if (is_own) {
+        repeats = note_priority(evidence, target, queue, policy);
+    }
+    if (needs_own && is_foreign && policy->priority >= 0) {
         evidence->most = fmin(evidence->most, policy->priority);
     }
     if (!is_dlq) {
         return;
     }
-    note_value(
-        &evidence->retention, entry, number_of(policy, "message-ttl"),
-        is_own && (!repeats || lq_policy_origin(policies, target, queue, policy,
-                                                "message-ttl") == policy));
+    const bool repeats_ttl =
+        repeats && lq_policy_origin(policies, target, queue, policy,
+                                    "message-ttl") != policy;
+
+    note_value(&evidence->retention, entry, number_of(policy, "message-ttl"),
+               is_own && !repeats_ttl);
     if (target == LQ_TARGET_QUORUM) {
         const int64_t limit = number_of(policy, "delivery-limit");
 
@@ -218,12 +224,12 @@ void lq_import_policies(struct lq_import *import)
     import->policies.dlq_delivery_limit = (unsigned)settle(
         import, &evidence.limit, "dlq_delivery_limit",
         lq_import_number(import, (uint64_t)evidence.limit.own));
+    const double usual =
+        isinf(evidence.priority) ? 0 : fmin(evidence.priority, evidence.most);
+
     /* where no value suits all, no queue gets the keys of a displaced policy */
-    import->policies.priority = (unsigned)fmin(
-        UINT16_MAX,
-        fmax(evidence.least, isinf(evidence.priority)
-                                 ? 0
-                                 : fmin(evidence.priority, evidence.most)));
+    import->policies.priority =
+        (unsigned)fmin(UINT16_MAX, fmax(evidence.least, usual));
     if (evidence.least > fmax(evidence.most, 0)) {
         lq_import_remark(&import->disagreements, arena,
                          "the entries differ in 'policy_priority', so "

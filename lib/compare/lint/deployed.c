@@ -194,10 +194,12 @@ static void find_entries(struct deployed_files *files, struct lq_topology *out)
     for (size_t i = 0; logicals && i < live->queues.count; ++i) {
         const struct lq_live_queue *const queue = lq_live_queue_at(live, i);
         const struct lq_queue *const planned = planned_for(files, queue->name);
+
+        if (!planned || !planned->logical || planned->role != LQ_ROLE_MAIN) {
+            continue;
+        }
         struct deployed_entry *const item =
-            planned && planned->logical && planned->role == LQ_ROLE_MAIN
-                ? lq_alloc(files->arena, sizeof(*item))
-                : NULL;
+            lq_alloc(files->arena, sizeof(*item));
 
         if (!item) {
             continue;

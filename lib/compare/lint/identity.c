@@ -14,15 +14,13 @@ const char *lq_route_cause(const char *exchange, const char *key,
 /* The queue that a finding is about; "" if it is about none. */
 static const char *queue_of(const struct lq_lint_finding *finding)
 {
-    const char *const names[] = {finding->identity.queue, finding->member,
-                                 finding->group};
-
-    for (size_t i = 0; i < LQ_COUNT_OF(names); ++i) {
-        if (names[i]) {
-            return names[i];
-        }
+    if (finding->identity.queue) {
+        return finding->identity.queue;
     }
-    return "";
+    if (finding->member) {
+        return finding->member;
+    }
+    return finding->group ? finding->group : "";
 }
 
 /* The key of `limits` for one of the queues of a finding. */

@@ -86,9 +86,14 @@ void lq_vhost_check_other_owner(struct lq_vhost_lint *lint,
     const struct lq_live *const live = lint->graph->live;
 
     if (!plan || live->lists.count == 0 ||
-        plan->policy_count + plan->operator_policy_count == 0 ||
-        lint->planned[lq_graph_node(lint->graph, node->queue->name) -
-                      lint->graph->nodes]) {
+        plan->policy_count + plan->operator_policy_count == 0) {
+        return;
+    }
+    /* `node` may be a copy, as that of a stream is */
+    const struct lq_queue_node *const in_graph =
+        lq_graph_node(lint->graph, node->queue->name);
+
+    if (lint->planned[in_graph - lint->graph->nodes]) {
         return;
     }
     const char *const owner = lq_other_owner(

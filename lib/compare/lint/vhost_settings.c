@@ -208,9 +208,11 @@ static void check_misread_values(struct lq_vhost_lint *lint,
         lq_setting_of(&node->facts, "x-delivery-limit");
     const bool knows_broker =
         lint->asked.known || lint->is_deployed || !lint->file;
+    const bool is_taken_for_0 =
+        limit.value && limit.value->number < 0 && limit.number == 0;
+    const bool drops = !node->exchange || is_last_stop(node);
 
-    if (knows_broker && limit.value && limit.value->number < 0 &&
-        limit.number == 0 && (!node->exchange || is_last_stop(node))) {
+    if (knows_broker && is_taken_for_0 && drops) {
         lq_vhost_report_cause(
             lint, node, LQ_LINT_DELIVERY_LIMIT_DROPS,
             (struct lq_lint_identity){.cause = "delivery-limit"},
@@ -294,8 +296,10 @@ static void check_expires(struct lq_vhost_lint *lint,
                             node->queue->durable == LQ_LIVE_YES &&
                             lq_live_text(node->queue, "x-dead-letter-exchange");
 
-    if (!expires.value || (node->purpose == LQ_PURPOSE_WORK && !is_lasting) ||
-        is_forgotten(lint, under, "x-expires")) {
+    if (node->purpose == LQ_PURPOSE_WORK && !is_lasting) {
+        return;
+    }
+    if (!expires.value || is_forgotten(lint, under, "x-expires")) {
         return;
     }
     const char *const text = lq_format(

@@ -254,12 +254,13 @@ static bool locks_out(const struct lq_records_job *job,
     if (record->kind == LQ_RECORD_USER) {
         const char *const own = lq_own_password(job, lq_record_user(record));
 
-        /* its hash may be unknown, and the password the same */
-        return (new_password &&
-                !lq_json_text_is(record->fields, "password", own)) ||
-               (lq_str_equal(lq_record_user(record), job->user) &&
-                !lq_has_word(json_object_get(record->fields, "tags"),
-                             "administrator"));
+        /* with an unknown hash, a new password may be the run's own */
+        if (new_password && !lq_json_text_is(record->fields, "password", own)) {
+            return true;
+        }
+        return lq_str_equal(lq_record_user(record), job->user) &&
+               !lq_has_word(json_object_get(record->fields, "tags"),
+                            "administrator");
     }
     return record->kind == LQ_RECORD_USER_LIMIT &&
            json_integer_value(json_object_get(record->fields, "value")) == 0;
@@ -380,10 +381,11 @@ static enum lq_status decide(struct lq_records_job *job,
     const struct lq_record *const actual =
         lq_map_get(&job->live->by_id, record.id);
     const struct lq_record_match match = lq_record_match(job, &record, actual);
-    const bool new_password =
-        job->update_passwords &&
-        (match.secret_differs || match.unset || match.templated ||
-         (actual && record.kind == LQ_RECORD_USER && match.secret_unknown));
+    const bool has_unknown_hash =
+        actual && record.kind == LQ_RECORD_USER && match.secret_unknown;
+    const bool may_differ = match.secret_differs || match.unset ||
+                            match.templated || has_unknown_hash;
+    const bool new_password = job->update_passwords && may_differ;
     const char *const change =
         actual ? differences(job, &record, match.fields, actual) : NULL;
     const char *const protection = lq_record_protection(job, actual);

@@ -129,9 +129,11 @@ static bool is_unused_sample(const struct lq_owner_job *job,
         .count = names->count,
         .answers = lq_alloc_array(arena, names->count, sizeof(*batch.answers))};
 
+    if (!queues || !requests || !batch.answers) {
+        return false;
+    }
     /* earlier files of init have another exchange, and owners that may clash */
-    if (!queues || !requests || !batch.answers ||
-        !lq_owner_lists(lq_owner_reading(job->survey, &job->wanted->first),
+    if (!lq_owner_lists(lq_owner_reading(job->survey, &job->wanted->first),
                         job->wanted->owner, LQ_LINE_EXCHANGE,
                         LQ_SAMPLE_EXCHANGE)) {
         return false;
@@ -210,8 +212,10 @@ static bool refuses_other_queues(const struct lq_owner_job *job,
             list_serving(list, pair->now.all, live, &serving);
         }
     }
-    if (serving.count == 0 ||
-        (!where && is_unused_sample(job, &serving, arena))) {
+    if (serving.count == 0) {
+        return false;
+    }
+    if (!where && is_unused_sample(job, &serving, arena)) {
         return false;
     }
     lq_array_sort(&serving, lq_compare_names);

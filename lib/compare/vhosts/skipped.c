@@ -158,9 +158,10 @@ static bool load_found(const struct lq_config *model, const char *path,
         return false;
     }
     *out = (struct nearby_file){.path = path};
-    if (load(model, path, &text, &unheard, &out->config) == LQ_OK &&
-        (has_only_sections(&out->config) ||
-         out->config.definitions.count > 0)) {
+    if (load(model, path, &text, &unheard, &out->config) != LQ_OK) {
+        return true;
+    }
+    if (has_only_sections(&out->config) || out->config.definitions.count > 0) {
         out->plan = plan_file(&out->config, model, &unheard);
     }
     return true;
@@ -208,9 +209,11 @@ static struct lq_array load_directory(const struct lq_config *model,
         struct nearby_file *const file = lq_alloc(arena, sizeof(*file));
 
         path += lq_has_prefix(path, "./") ? strlen("./") : 0;
-        if (file && !has_line(known, path, arena) &&
-            !has_line(known, lq_name_join(arena, "!", path), arena) &&
-            load_found(model, path, arena, file)) {
+        if (has_line(known, path, arena) ||
+            has_line(known, lq_name_join(arena, "!", path), arena)) {
+            continue;
+        }
+        if (file && load_found(model, path, arena, file)) {
             lq_array_add(&files, &file, arena);
         }
     }
@@ -399,10 +402,11 @@ static void add_queues(struct lq_map *set, const struct lq_config *config,
     for (size_t i = 0; i < config->entries.count; ++i) {
         const struct lq_entry *const entry = lq_array_at(&config->entries, i);
 
-        if (!entry->broken) {
-            lq_map_keep(set, entry->name, set);
+        if (entry->broken) {
+            continue;
         }
-        if (!entry->broken && entry->renamed_from) {
+        lq_map_keep(set, entry->name, set);
+        if (entry->renamed_from) {
             lq_map_keep(set, entry->renamed_from, set);
         }
     }

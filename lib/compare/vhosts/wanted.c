@@ -41,8 +41,10 @@ lq_wanted_classic_options(const struct lq_wanted *wanted,
     const struct lq_topology *const entries = lq_v2_part(vhost->plan);
     const struct lq_config *const settings = settings_of(wanted);
 
-    if (!wanted->default_policies || entries->logical_count == 0 ||
-        !entries->logicals->entry->deployment.has_policies ||
+    if (!wanted->default_policies || entries->logical_count == 0) {
+        return NULL;
+    }
+    if (!entries->logicals->entry->deployment.has_policies ||
         lq_has_quorum_dlq(entries) ||
         lq_config_section(settings, LQ_BROKER_KEY_dlq_retention)
             ->dlq_retention) {

@@ -155,15 +155,19 @@ static size_t literal_width(const char *at)
 const char *lq_pattern_start(const char *pattern,
                              char start[LQ_PATTERN_START_SIZE])
 {
-    const bool is_anchored = *pattern == '^';
     size_t length = 0;
-    size_t width = 0;
 
-    pattern += is_anchored;
-    while (is_anchored && length + 1 < LQ_PATTERN_START_SIZE &&
-           (width = read_literal(pattern, &start[length])) > 0) {
+    if (*pattern != '^') {
+        *start = '\0';
+        return pattern;
+    }
+    for (++pattern; length + 1 < LQ_PATTERN_START_SIZE; ++length) {
+        const size_t width = read_literal(pattern, &start[length]);
+
+        if (width == 0) {
+            break;
+        }
         pattern += width;
-        ++length;
     }
     start[length] = '\0';
     return pattern;

@@ -54,9 +54,9 @@ size_t lq_hash(const char *name, struct lq_bytes bytes,
 size_t lq_pbkdf2_sha256(const char *password, struct lq_bytes salt,
                         int iterations, uint8_t out[LQ_HASH_MAX])
 {
-    return PKCS5_PBKDF2_HMAC(password, -1, salt.at, (int)salt.length,
-                             iterations, EVP_sha256(), SHA256_DIGEST_LENGTH,
-                             out)
-               ? SHA256_DIGEST_LENGTH
-               : 0;
+    if (!PKCS5_PBKDF2_HMAC(password, -1, salt.at, (int)salt.length, iterations,
+                           EVP_sha256(), SHA256_DIGEST_LENGTH, out)) {
+        return 0;
+    }
+    return SHA256_DIGEST_LENGTH;
 }

@@ -72,8 +72,10 @@ static const char *judge_queue(struct judge *judge,
         lq_name_is_interim_policy(met.other->name)) {
         return NULL;
     }
+    const bool keeps_holding = repeated && holds_dead_letters(repeated);
+
     if (wanted->kind == LQ_POLICY_DLQ && holds_dead_letters(met.other) &&
-        !(repeated && holds_dead_letters(repeated))) {
+        !keeps_holding) {
         return lq_format(
             arena,
             "would end the at-least-once dead-lettering of policy '%s', which "

@@ -361,8 +361,10 @@ static bool needs(const struct lq_policy_planner *planner,
         if (!at || at == draft->present) {
             return true;
         }
-        if (!suffices(planner, draft, at) &&
-            !(lq_is_own_policy(at) && has_definition(at, draft))) {
+        const bool is_equivalent =
+            lq_is_own_policy(at) && has_definition(at, draft);
+
+        if (!is_equivalent && !suffices(planner, draft, at)) {
             return true;
         }
     }
@@ -411,8 +413,10 @@ static void add(struct lq_policy_planner *planner, const struct draft *draft)
                            !planner->wants->broker.known)) {
         policy.apply_to =
             lq_planned_policy_of(draft->present, planner->arena).apply_to;
-        if (lq_policy_differences(&policy, draft->present, planner->arena)
-                    .count > 0 ||
+        const struct lq_array differences =
+            lq_policy_differences(&policy, draft->present, planner->arena);
+
+        if (differences.count > 0 ||
             lq_policy_applies(planner->all.live, draft->present,
                               draft->target) == LQ_MATCH_NO) {
             policy = draft->policy;

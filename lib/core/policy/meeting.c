@@ -162,10 +162,11 @@ enum lq_target lq_target_on(const struct lq_live *live,
 {
     const struct lq_live_queue *const actual = lq_live_queue(live, queue->name);
 
+    if (actual && actual->type) {
+        return lq_target_of_type(actual->type);
+    }
     return lq_target_of_type(
-        actual && actual->type
-            ? actual->type
-            : lq_queue_type_under(queue, live->default_queue_type));
+        lq_queue_type_under(queue, live->default_queue_type));
 }
 
 static struct lq_array as_live(const struct lq_policy *list, size_t count,

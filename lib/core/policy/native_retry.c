@@ -74,8 +74,12 @@ static enum lq_status check_name(const char *name, struct lq_diags *diags)
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
                                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
-    if (!name || (*name && strlen(name) <= NAME_MAX_BYTES &&
-                  !name[strspn(name, allowed)])) {
+    if (!name) {
+        return LQ_OK;
+    }
+    const size_t length = strspn(name, allowed);
+
+    if (length > 0 && length <= NAME_MAX_BYTES && !name[length]) {
         return LQ_OK;
     }
     return lq_error(diags, NULL,

@@ -282,16 +282,19 @@ enum lq_match lq_regex_match(struct lq_regex *regex, const char *name)
     enum lq_match found = LQ_MATCH_UNKNOWN;
     struct lq_pcre *pcre = NULL;
 
-    if (regex && regex->matches_all) {
+    if (!regex) {
+        return LQ_MATCH_UNKNOWN;
+    }
+    if (regex->matches_all) {
         return LQ_MATCH_YES;
     }
-    if (regex && strncmp(name, regex->start, regex->start_length) != 0) {
+    if (strncmp(name, regex->start, regex->start_length) != 0) {
         return LQ_MATCH_NO;
     }
-    if (regex && regex->has_common_end) {
+    if (regex->has_common_end) {
         return match_with(regex->pcre, regex->code, name, regex->start_length);
     }
-    if (!regex || regex->spent) {
+    if (regex->spent) {
         return LQ_MATCH_UNKNOWN;
     }
     pcre = regex->pcre;

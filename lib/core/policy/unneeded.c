@@ -149,8 +149,12 @@ struct lq_array lq_unneeded_policies(const struct lq_topology *plan,
         if (!was_needed.arena) {
             was_needed = find_needed(&no_plan, before, arena);
         }
-        if (lq_map_get(&was_needed, policy->name) ||
-            (!plan->only && (owns_vhost || is_of_plan(files, after, policy)))) {
+        bool may_delete = lq_map_get(&was_needed, policy->name);
+
+        if (!may_delete && !plan->only) {
+            may_delete = owns_vhost || is_of_plan(files, after, policy);
+        }
+        if (may_delete) {
             lq_array_add(&names, &policy->name, arena);
         }
     }
