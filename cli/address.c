@@ -110,7 +110,7 @@ static const char *take_address(struct lq_arena *arena, const char **list)
     return address;
 }
 
-/* The same, as only the host. Every address of a target has a port. */
+/* Takes the first address from a list, and returns its host. */
 static const char *take_host(struct lq_arena *arena, const char **list)
 {
     const char *const address = take_address(arena, list);
@@ -120,7 +120,7 @@ static const char *take_host(struct lq_arena *arena, const char **list)
     return lq_strndup(arena, host, strcspn(host, *host == '[' ? "]" : ":"));
 }
 
-/* The same, with one port for the two default ports of a node. */
+/* Takes the first address from a list, with port 5671 (TLS) as 5672. */
 static const char *take_node(struct lq_arena *arena, const char **list)
 {
     const char *const address = take_address(arena, list);

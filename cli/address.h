@@ -28,7 +28,7 @@ bool address_names_vhost(const char *url);
 bool address_list_is_among(struct lq_arena *arena, const char *some,
                            const char *all);
 
-/* The same for their hosts, whatever the schemes and ports are. */
+/* Whether each host of `some` is in `all`, whatever its scheme and port. */
 bool address_hosts_are_among(struct lq_arena *arena, const char *some,
                              const char *all);
 

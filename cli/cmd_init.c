@@ -22,7 +22,7 @@ static const struct option_row option_full = {
 static const struct option_row *const options[] = {&option_printed_owner,
                                                    &option_full, NULL};
 
-/* Plans the same topology as the keys' examples in the file of --full. */
+/* The default output. Its topology must equal that of the file of --full. */
 static const char short_file[] =
     "# 'lilyq plan' checks this file in CI, 'lilyq apply' deploys it, and\n"
     "# 'lilyq diff' finds drift. All keys: 'lilyq init --full'.\n"

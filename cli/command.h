@@ -158,7 +158,7 @@ enum exit_code command_refuse(const struct invocation *invocation,
                               const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* The same if nobody can be asked. `review` is the way out besides '--yes'. */
+/* Refuses a run that nobody can confirm. `review` is a further way out. */
 enum exit_code command_refuse_unconfirmed(const struct invocation *invocation,
                                           const char *review);
 

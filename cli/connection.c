@@ -510,7 +510,7 @@ static enum exit_code require_file_url(struct search *search)
     return find_file_vhost(search, &vhost);
 }
 
-/* The same for its management URL. */
+/* Reports why the environment's management URL is unknown, if it is. */
 static enum exit_code require_file_api(const struct search *search)
 {
     struct invocation *const invocation = search->invocation;

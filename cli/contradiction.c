@@ -56,7 +56,7 @@ static enum exit_code refuse_url(const struct invocation *invocation,
                           "to use the broker of the files, unset %s", name);
 }
 
-/* The same for LILYQ_URL, if the run has no broker without that variable. */
+/* Reports the vhost of LILYQ_URL, if only that variable names a broker. */
 static enum exit_code refuse_vhost(const struct invocation *invocation,
                                    const struct file_broker *files,
                                    const struct lilyq_target *given)

@@ -32,7 +32,8 @@ enum target_part {
 /* What the sources say. */
 struct target_sources {
     unsigned parts[SOURCE_COUNT]; /* that each one has: enum target_part */
-    bool names_other_broker;      /* the files, than '--url' or LILYQ_URL */
+    /* The files name another broker than '--url' or LILYQ_URL does. */
+    bool names_other_broker;
     bool names_environment;
     /* The two URLs of the section may not be written for each other. */
     bool section_is_split;

@@ -91,7 +91,7 @@ static void compare_table(const struct lq_differ *differ,
         const struct lq_live_argument *const value =
             lq_live_argument(actual, at->key);
 
-        /* it only names a server-named queue, and 4.4 does not store it */
+        /* only server-named queues use this key, and 4.4 does not store it */
         if (!value && queue && lq_str_equal(at->key, "x-name-prefix")) {
             continue;
         }

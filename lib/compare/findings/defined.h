@@ -49,8 +49,8 @@ static inline bool lq_finding_is_outside_v2(const struct lq_finding *finding)
 }
 
 /*
- * Adds the same note for each queue that the files leave to the default type,
- * and that is classic although the default is not.
+ * Adds LQ_DEFAULT_TYPE_DIFFERENT for each queue that the files leave to the
+ * default type, and that is classic although the default is not.
  */
 void lq_diff_untyped_queues(const struct lq_topology *plan,
                             const struct lq_live *live, struct lq_arena *arena,

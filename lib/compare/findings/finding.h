@@ -259,7 +259,7 @@ bool lq_finding_in_place(enum lq_finding_code code);
  */
 const char *lq_finding_advice(const struct lq_finding *finding);
 
-/* Whether it is a conflict that a replacement ends, with no special advice. */
+/* Whether a replacement ends a finding, which has no special advice. */
 bool lq_needs_only_replacing(const struct lq_finding *finding);
 
 /* Every difference, in the order of the plan. All zero is an empty diff. */

@@ -395,24 +395,24 @@ bool lq_pattern_takes_over(const struct lq_topology *plan,
         return true;
     }
     for (size_t i = 0; i < plan->binding_count; ++i) {
-        const struct lq_binding *const at = &plan->bindings[i];
+        const struct lq_binding *const planned = &plan->bindings[i];
 
-        if (!lq_str_equal(at->destination, former->destination)) {
+        if (!lq_str_equal(planned->destination, former->destination)) {
             continue;
         }
+        /* a queue that gets every key is a subscriber, and no successor */
         if (lq_key_is_any(lq_topic_keys(pattern))) {
             return false;
         }
-        if (lq_str_equal(at->source, former->source) &&
-            covers(pattern, at->routing_key)) {
+        if (lq_str_equal(planned->source, former->source) &&
+            covers(pattern, planned->routing_key)) {
             return false;
         }
     }
     return true;
 }
 
-/* Whether the queue of a new topic binding gets the keys of `former` already.
- */
+/* Whether the queue of `added` already gets the topic keys of `former`. */
 static bool has_keys(const struct lq_live *live, const struct lq_binding *added,
                      const struct lq_binding *former)
 {

@@ -41,8 +41,8 @@ struct lq_new_routes {
 };
 
 /*
- * Those of a queue whose replacement is unfinished may only be coming back, and
- * are left out.
+ * Finds the new routes. The bindings of a queue whose replacement is unfinished
+ * may only be coming back, and are left out.
  */
 struct lq_new_routes lq_new_routes(const struct lq_topology *plan,
                                    const struct lq_live *live);

@@ -14,8 +14,8 @@
 
 /* A key of the DLQs' policies, over all entries. */
 struct dlq_key {
-    int64_t own;       /* the first value that is lilyq's, or 0 */
-    const char *entry; /* that has `own` */
+    int64_t own;       /* the first value that lilyq has set for a DLQ, or 0 */
+    const char *entry; /* the entry of that DLQ */
     int64_t first;     /* the value of the first DLQ, whoever has set it */
     size_t count;      /* of DLQs */
     bool differs;
@@ -66,17 +66,18 @@ static bool note_priority(struct evidence *evidence, enum lq_target target,
 
     evidence->most = fmin(evidence->most, own->priority);
     for (size_t i = 0; i < matching.count; ++i) {
-        const struct lq_live_policy *const at = lq_array_pointer(&matching, i);
+        const struct lq_live_policy *const other =
+            lq_array_pointer(&matching, i);
 
-        if (lq_is_own_policy(at)) {
-            outranks_own |= at->priority + 1 == own->priority;
+        if (lq_is_own_policy(other)) {
+            outranks_own |= other->priority + 1 == own->priority;
             continue;
         }
-        if (!displaces(own, at)) {
-            evidence->most = fmin(evidence->most, at->priority);
+        if (!displaces(own, other)) {
+            evidence->most = fmin(evidence->most, other->priority);
             return true;
         }
-        evidence->least = fmax(evidence->least, at->priority + 1);
+        evidence->least = fmax(evidence->least, other->priority + 1);
         break;
     }
     if (!outranks_own) {

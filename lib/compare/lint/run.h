@@ -16,7 +16,7 @@ struct lq_lint_run {
     struct lq_array findings;           /* struct lq_lint_finding */
     const struct lq_lint_guard *guards; /* one for each entry; NULL: unknown */
     const char *member; /* of the findings that are added; or NULL */
-        const char *advice;  /* the same; NULL: that of the rule */
+    const char *advice; /* of those findings; NULL: that of the rule */
     /* The severity of the findings that are added; NULL: that of their rule. */
     const enum lilyq_severity *severity;
     struct lq_lint_identity identity; /* of the next lq_lint_found() alone */
@@ -83,7 +83,7 @@ static inline bool lq_lint_refuses_retries(const struct lq_logical *logical)
 
 /* The checks of one entry, each in the file of its subject. */
 void lq_lint_full_main(struct lq_lint_run *run,
- const struct lq_logical *logical);
+                       const struct lq_logical *logical);
 void lq_lint_loss(struct lq_lint_run *run, const struct lq_logical *logical);
 void lq_lint_times(struct lq_lint_run *run, const struct lq_logical *logical);
 void lq_lint_lifetime(struct lq_lint_run *run,

@@ -100,7 +100,7 @@ void lq_vhost_report_as(struct lq_vhost_lint *lint,
                         const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
-/* The same for an error with several possible causes or parties. */
+/* As lq_vhost_report(), for an error with several possible causes. */
 void lq_vhost_report_cause(struct lq_vhost_lint *lint,
                            const struct lq_queue_node *node,
                            enum lq_lint_code code,

@@ -99,7 +99,7 @@ enum lq_status lq_records_fetch_hashes(const struct lq_records_job *job)
     if (status != LQ_OK && lq_client_is_stopped(job->client)) {
         return LQ_REFUSED;
     }
-    /* only a write that would erase a password depends on them */
+    /* only a write that would erase a password depends on the hashes */
     lq_diags_excuse(job->diags, &before);
     return lq_arena_status(job->diags->arena, LQ_OK);
 }

@@ -34,7 +34,7 @@ struct lq_entry_deployment {
     bool manages_external; /* 'manage_external' is yes */
     bool is_undecided;     /* the files leave 'manage_external' out */
     bool has_policies;     /* 'policies' is not no */
-    /* The keys of these names, or a run's options in their place; 0: none. */
+    /* 'dlq_retention' and 'dlq_delivery_limit', or their options; 0: none. */
     uint64_t dlq_retention_millis;
     uint64_t dlq_delivery_limit;
 };

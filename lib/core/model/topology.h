@@ -110,7 +110,7 @@ enum lq_policy_kind {
     LQ_POLICY_AT_LEAST_ONCE, /* quorum queues with a dead-letter target */
     LQ_POLICY_DLQ,           /* quorum DLQs */
     LQ_POLICY_DLQ_CLASSIC,   /* classic DLQs */
-    LQ_POLICY_MAIN,          /* as the second kind, for a main queue alone */
+    LQ_POLICY_MAIN,          /* at-least-once for a main queue alone */
     LQ_POLICY_NATIVE_RETRY   /* a queue beside v2: policy/native_retry.h */
 };
 
@@ -364,7 +364,7 @@ const char *lq_binding_arguments_text(const struct lq_binding *binding,
 const struct lq_queue *lq_queue_named(const struct lq_topology *plan,
                                       const char *name);
 
-/* The queue of that name that a plan manages, or NULL. As slow as above. */
+/* As lq_queue_named(), but NULL also if the plan does not manage the queue. */
 const struct lq_queue *lq_managed_queue(const struct lq_topology *plan,
                                         const char *name);
 

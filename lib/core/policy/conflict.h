@@ -36,8 +36,8 @@ enum lq_status lq_own_policies_judge(const struct lq_own_policies *own,
                                      struct lq_policy_step *out) LQ_CHECK;
 
 /*
- * The same conflicts, for a command that sets nothing: one printable text for
- * each. `defined` is the lq_policy_index() of the definitions files.
+ * Returns a printable text for each conflict of lq_own_policies_judge(), and
+ * adds no error. `defined` is the lq_policy_index() of the definitions files.
  */
 struct lq_array lq_own_policy_conflicts(const struct lq_own_policies *own,
                                         const struct lq_live *live,

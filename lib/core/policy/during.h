@@ -46,7 +46,7 @@ const char *lq_policy_name_of_line(const char *line, struct lq_arena *arena);
 struct lq_live lq_live_without_migration_policies(const struct lq_live *live,
                                                   struct lq_arena *arena);
 
-/* The same without those of retired queues either. */
+/* `live` without the policies of migrations and of retired queues. */
 struct lq_live lq_live_without_interim_policies(const struct lq_live *live,
                                                 struct lq_arena *arena);
 

@@ -90,8 +90,7 @@ static struct lq_array keys_for(const struct lq_policy_planner *planner,
     return keys;
 }
 
-/* Begins the policy of a kind for the entry of a queue. It has no queues yet.
- */
+/* Begins the policy of a kind for the entry of a queue, without queues. */
 static struct draft begin(const struct lq_policy_planner *planner,
                           enum lq_policy_kind kind,
                           const struct lq_queue *queue)
@@ -156,9 +155,10 @@ static bool is_served_above(const struct lq_policy_planner *planner,
     const struct lq_array winners = winners_of(&planner->foreign, draft, queue);
 
     for (size_t i = 0; i < winners.count; ++i) {
-        const struct lq_live_policy *const at = lq_array_pointer(&winners, i);
+        const struct lq_live_policy *const winner =
+            lq_array_pointer(&winners, i);
 
-        if (!suffices(planner, draft, at) || at->priority <= priority) {
+        if (!suffices(planner, draft, winner) || winner->priority <= priority) {
             return false;
         }
     }
@@ -236,8 +236,7 @@ static void refuse(const struct lq_policy_planner *planner, struct draft *draft,
                   lq_shown(planner->arena, rival->name), why);
 }
 
-/* Chooses the policy to repeat, by one queue. An earlier choice in a tie stays.
- */
+/* Chooses the policy to repeat for `queue`. In a tie, a past choice stays. */
 static void choose_base(const struct lq_policy_planner *planner,
                         struct draft *draft, const struct lq_queue *queue)
 {
@@ -335,12 +334,13 @@ static void outrank(const struct lq_policy_planner *planner,
                                  draft->policy.queues[i]->name, planner->arena);
 
         for (size_t k = 0; k < matching.count; ++k) {
-            const struct lq_live_policy *const at =
+            const struct lq_live_policy *const other =
                 lq_array_pointer(&matching, k);
 
-            if (at != draft->present && !has_definition(at, draft) &&
-                lq_policy_name_read(at->name).kind != LQ_POLICY_MAIN) {
-                raise_to(draft, at->priority + 1);
+            /* the policy of a main queue must stay above that of the buckets */
+            if (other != draft->present && !has_definition(other, draft) &&
+                lq_policy_name_read(other->name).kind != LQ_POLICY_MAIN) {
+                raise_to(draft, other->priority + 1);
             }
         }
     }
@@ -356,15 +356,16 @@ static bool needs(const struct lq_policy_planner *planner,
     const struct lq_array winners = winners_of(&planner->all, draft, queue);
 
     for (size_t i = 0; i < winners.count; ++i) {
-        const struct lq_live_policy *const at = lq_array_pointer(&winners, i);
+        const struct lq_live_policy *const winner =
+            lq_array_pointer(&winners, i);
 
-        if (!at || at == draft->present) {
+        if (!winner || winner == draft->present) {
             return true;
         }
         const bool is_equivalent =
-            lq_is_own_policy(at) && has_definition(at, draft);
+            lq_is_own_policy(winner) && has_definition(winner, draft);
 
-        if (!is_equivalent && !suffices(planner, draft, at)) {
+        if (!is_equivalent && !suffices(planner, draft, winner)) {
             return true;
         }
     }
@@ -372,8 +373,8 @@ static bool needs(const struct lq_policy_planner *planner,
 }
 
 /*
- * Completes a draft for those of `count` queues that lie under the same policy
- * as `lead`. Returns whether any of them needs it.
+ * Completes a draft for those of `count` queues for which it repeats the same
+ * policy as for `lead`. Returns whether any of them needs the draft.
  */
 static bool complete(const struct lq_policy_planner *planner,
                      struct draft *draft, const struct lq_queue *lead,
@@ -426,7 +427,7 @@ static void add(struct lq_policy_planner *planner, const struct draft *draft)
     lq_array_add(&planner->bases, &draft->basis, planner->arena);
 }
 
-/* Refuses a draft that is wrong for a bucket. Returns whether it is. */
+/* Refuses a draft that is wrong for a bucket, and then returns true. */
 static bool check_bucket(const struct lq_policy_planner *planner,
                          struct draft *draft, const struct lq_queue *bucket)
 {

@@ -29,9 +29,9 @@ void lq_plan_at_least_once(struct lq_policy_planner *planner,
                            const struct lq_queue *queues, size_t count);
 
 /*
- * The same for a DLQ. Returns false, and adds nothing, if the DLQ needs no key
- * of lilyq's. With `must_outrank`, such a DLQ gets a policy all the same, which
- * takes the place of a former policy.
+ * Adds the policy that a DLQ needs. Returns false, and adds nothing, if the DLQ
+ * needs no key of lilyq's. With `must_outrank`, such a DLQ gets a policy all
+ * the same, which takes the place of a former policy.
  */
 bool lq_plan_dlq_policy(struct lq_policy_planner *planner,
                         const struct lq_queue *queue, bool must_outrank);

@@ -31,45 +31,46 @@ static const char *argument_of(const char *key, enum lq_target target,
     return target == LQ_TARGET_EXCHANGE ? key : lq_format(arena, "x-%s", key);
 }
 
-/* Whether an object has a value from its policy now, and another one then. */
-static bool loses_key(const struct lq_queue_facts *now,
-                      const struct lq_queue_facts *then, const char *key,
+/* Whether an object loses the value of a key that its policy gave it before. */
+static bool loses_key(const struct lq_queue_facts *before,
+                      const struct lq_queue_facts *after, const char *key,
                       struct lq_arena *arena)
 {
-    const char *const argument = argument_of(key, now->target, arena);
-    const struct lq_setting was = lq_setting_of(now, argument);
-    const struct lq_setting will = lq_setting_of(then, argument);
+    const char *const argument = argument_of(key, before->target, arena);
+    const struct lq_setting old_value = lq_setting_of(before, argument);
+    const struct lq_setting new_value = lq_setting_of(after, argument);
 
-    if (!lq_policy_key_is_for(key, now->target) ||
-        was.source != LQ_SET_BY_POLICY) {
+    if (!lq_policy_key_is_for(key, before->target) ||
+        old_value.source != LQ_SET_BY_POLICY) {
         return false;
     }
     /* without an exchange, the other keys of dead-lettering have no effect */
     if (lq_has_prefix(key, "dead-letter-") &&
-        !lq_setting_of(now, "x-dead-letter-exchange").text) {
+        !lq_setting_of(before, "x-dead-letter-exchange").text) {
         return false;
     }
-    if (will.value) {
-        return !lq_str_equal(was.value->text, will.value->text);
+    if (new_value.value) {
+        return !lq_str_equal(old_value.value->text, new_value.value->text);
     }
-    return will.source == LQ_SET_BY_NOTHING || was.number != will.number ||
-           !lq_str_equal_or_null(was.text, will.text);
+    return new_value.source == LQ_SET_BY_NOTHING ||
+           old_value.number != new_value.number ||
+           !lq_str_equal_or_null(old_value.text, new_value.text);
 }
 
 void lq_meet_displaced(struct lq_array *meetings, struct lq_meeting met,
                        struct lq_queue_facts facts,
                        const struct lq_policy *wanted, struct lq_arena *arena)
 {
-    struct lq_queue_facts then = facts;
+    struct lq_queue_facts after = facts;
     struct lq_meeting *found = NULL;
 
     facts.in_force.policy.policy = met.other;
-    then.in_force.policy.policy = lq_live_policy_of(wanted, arena);
+    after.in_force.policy.policy = lq_live_policy_of(wanted, arena);
     met.lost_keys = "";
     for (size_t i = 0; i < met.other->definition.count; ++i) {
         const char *const key = met.other->definition.items[i].key;
 
-        if (!loses_key(&facts, &then, key, arena)) {
+        if (!loses_key(&facts, &after, key, arena)) {
             continue;
         }
         if (!found) {
@@ -132,10 +133,11 @@ lq_policy_origin(const struct lq_policies *policies, enum lq_target target,
         &policies->policies, target, queue, policies->live->arena);
 
     for (size_t i = 0; i < matching.count; ++i) {
-        const struct lq_live_policy *const at = lq_array_pointer(&matching, i);
+        const struct lq_live_policy *const other =
+            lq_array_pointer(&matching, i);
 
-        if (!lq_is_own_policy(at) && lq_policy_has_value(at, value)) {
-            return at;
+        if (!lq_is_own_policy(other) && lq_policy_has_value(other, value)) {
+            return other;
         }
     }
     return policy;

@@ -34,8 +34,8 @@ struct lq_meeting *lq_meet(struct lq_array *meetings,
                            struct lq_arena *arena);
 
 /*
- * The same if the object of `facts` loses a setting once `wanted` takes the
- * place of the other policy.
+ * Calls lq_meet() if the object of `facts` loses a setting once `wanted` takes
+ * the place of `met.other`.
  */
 void lq_meet_displaced(struct lq_array *meetings, struct lq_meeting met,
                        struct lq_queue_facts facts,

@@ -10,7 +10,7 @@
 #include "core/model/names.h"
 #include "core/state/live.h"
 
-/* What the name of each begins with. */
+/* What the names of lilyq's own policies begin with. */
 #define LQ_OWN_POLICY_PREFIX "lilyq-"
 
 /* How the patterns end. policy/pcre.c compiles these once for all entries. */
@@ -22,7 +22,7 @@ const char *lq_entry_policy_name(enum lq_policy_kind kind, const char *entry,
                                  struct lq_arena *arena);
 
 /*
- * The pattern of that policy. It covers the buckets of any delay and the
+ * The pattern of an entry's policy. It covers the buckets of any delay and the
  * temporary queues, so that no change of the entry needs another pattern.
  */
 const char *lq_entry_policy_pattern(enum lq_policy_kind kind, const char *entry,

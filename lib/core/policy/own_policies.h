@@ -34,8 +34,8 @@ struct lq_own_policies {
     /* const char *: lilyq's policies that give a DLQ a retention, while the
        files have none. No other queue needs them. */
     struct lq_array retentions;
-    /* So many of them come first, and are for the DLQs of entries. The others
-       are for queues of definitions files, which may be another team's DLQs. */
+    /* The first so many `retentions` are for the DLQs of entries. The rest are
+       for queues of definitions files, which may be another team's DLQs. */
     size_t entry_retention_count;
 };
 
@@ -59,8 +59,8 @@ struct lq_policy_wants {
  * for no planned queue.
  *
  *   lilyq-at-least-once:ENTRY  a quorum entry's main queue and buckets
- *   lilyq-main:ENTRY           its main queue, if that lies under another
- *                              policy than the buckets
+ *   lilyq-main:ENTRY           its main queue, if another policy is in force
+ *                              for that than for the buckets
  *   lilyq-dlq:ENTRY            its DLQ: delivery-limit unless RabbitMQ is known
  *                              to be before 4.0, message-ttl where wanted
  *   lilyq-dlq-classic:ENTRY    a classic entry's DLQ: message-ttl where wanted
@@ -74,8 +74,9 @@ enum lq_status lq_own_policies_for(const struct lq_topology *plan,
                                    struct lq_own_policies *out) LQ_CHECK;
 
 /*
- * The same for a broker without policies, to be printed. LQ_OK, LQ_NOMEM, or
- * LQ_INVALID with an error: a policy of the definitions files is in the way.
+ * As lq_own_policies_for(), for a broker without policies, to be printed.
+ * LQ_OK, LQ_NOMEM, or LQ_INVALID with an error: a policy of the definitions
+ * files is in the way.
  */
 enum lq_status lq_own_policies_build(const struct lq_topology *plan,
                                      const struct lq_policy_wants *wants,

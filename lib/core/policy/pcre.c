@@ -183,7 +183,7 @@ static void keep_start(struct lq_regex *regex, const char *start,
     regex->start_length = strlen(regex->start);
 }
 
-/* Gives a pattern the shared code of `rest`, if that is a common end. */
+/* If `rest` is in `common_ends`, gives `regex` the compiled form of that. */
 static void share_end(struct lq_regex *regex, const char *rest)
 {
     struct lq_pcre *const pcre = regex->pcre;

@@ -24,14 +24,16 @@ static bool has_successor(const struct lq_live_policy *former,
     const bool is_copy = lq_policy_name_read(former->name).is_copy;
 
     for (size_t i = 0; i < winners->count; ++i) {
-        const struct lq_live_policy *const at = lq_array_pointer(winners, i);
+        const struct lq_live_policy *const winner =
+            lq_array_pointer(winners, i);
 
-        if (!at || !lq_policy_is_same(at, former)) {
+        if (!winner || !lq_policy_is_same(winner, former)) {
             continue;
         }
-        const struct lq_policy_name name = lq_policy_name_read(at->name);
+        const struct lq_policy_name name = lq_policy_name_read(winner->name);
 
-        if (name.entry || (is_copy && !name.is_copy && lq_is_own_policy(at))) {
+        if (name.entry ||
+            (is_copy && !name.is_copy && lq_is_own_policy(winner))) {
             return true;
         }
     }
@@ -47,18 +49,20 @@ static void add_needed(const struct lq_policies *policies,
         lq_policies_matching(&policies->policies, target, queue, needed->arena);
 
     for (size_t i = 0; i < matching.count; ++i) {
-        const struct lq_live_policy *const at = lq_array_pointer(&matching, i);
+        const struct lq_live_policy *const policy =
+            lq_array_pointer(&matching, i);
 
-        if (lq_name_is_former_policy(at->name) &&
-            !lq_map_get(needed, at->name)) {
+        if (lq_name_is_former_policy(policy->name) &&
+            !lq_map_get(needed, policy->name)) {
             const struct lq_array winners = lq_policies_first_possible(
                 &policies->policies, target, queue, SIZE_MAX, needed->arena);
 
-            if (!lq_is_possible(&winners, at) || has_successor(at, &winners)) {
+            if (!lq_is_possible(&winners, policy) ||
+                has_successor(policy, &winners)) {
                 continue;
             }
         }
-        lq_map_keep(needed, at->name, at);
+        lq_map_keep(needed, policy->name, policy);
     }
 }
 

@@ -85,11 +85,11 @@ const char *lq_find_newly_unprotected(const struct lq_topology *entries,
                                       const struct lq_live *after,
                                       struct lq_arena *arena)
 {
-    struct lq_policies now;
-    struct lq_policies then;
+    struct lq_policies old_policies;
+    struct lq_policies new_policies;
 
-    if (lq_policies_init(&now, before, arena) != LQ_OK ||
-        lq_policies_init(&then, after, arena) != LQ_OK) {
+    if (lq_policies_init(&old_policies, before, arena) != LQ_OK ||
+        lq_policies_init(&new_policies, after, arena) != LQ_OK) {
         return NULL;
     }
     for (size_t i = first; i < entries->queue_count; ++i) {
@@ -103,13 +103,15 @@ const char *lq_find_newly_unprotected(const struct lq_topology *entries,
         const unsigned harm = planned->role == LQ_ROLE_DEAD_LETTER
                                   ? LQ_RISK_DELIVERIES
                                   : LQ_RISK_HELD;
-        const struct lq_queue_facts was = lq_facts_of_live(queue, &now);
-        struct lq_queue_facts will = lq_facts_of_live(queue, &then);
+        const struct lq_queue_facts old_facts =
+            lq_facts_of_live(queue, &old_policies);
+        struct lq_queue_facts new_facts =
+            lq_facts_of_live(queue, &new_policies);
         struct lq_winners winners =
-            lq_winners_of(&then, will.target, queue->name, arena);
+            lq_winners_of(&new_policies, new_facts.target, queue->name, arena);
 
-        while (lq_winners_next(&winners, &will.in_force)) {
-            if (lq_risks_of(&was, &will) & harm) {
+        while (lq_winners_next(&winners, &new_facts.in_force)) {
+            if (lq_risks_of(&old_facts, &new_facts) & harm) {
                 return queue->name;
             }
         }

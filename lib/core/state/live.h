@@ -195,9 +195,10 @@ struct lq_live {
     bool shovels_planned;    /* they are what steps will leave: do not ask */
     struct lq_array nodes;   /* const char *: those that are known to run */
     struct lq_array lists;   /* struct lq_owner_list *: see state/owners.h */
-    /* int64_t by queue: the delivery limit in its statistics; -1: no limit */
+    /* int64_t by queue: the delivery limit in its statistics; -1: no limit.
+       A new queue reports none. */
     struct lq_map reported_limits;
-    bool has_reported_limits; /* they were asked for; a new queue has none */
+    bool has_reported_limits; /* the broker was asked for those limits */
     struct lq_map exchange_index;
     struct lq_map queue_index;
     struct lq_map binding_index; /* the first one to each queue */

@@ -6,8 +6,8 @@
 #include "plan/entries/load.h"
 
 /*
- * Adds them to the `ignores` of the config, and an error if the member has
- * another form. A document that is no valid JSON is left to its reader.
+ * Adds the accepted findings to `config->ignores`, and an error if the member
+ * has another form. A document that is no valid JSON is left to its reader.
  */
 void lq_config_read_ignores(struct lq_config *config,
                             const struct lq_json_source *source,

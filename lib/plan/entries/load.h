@@ -36,8 +36,8 @@ struct lq_config {
     struct lq_broker_settings *other_brokers;
     /* struct lq_diag: texts that a comment has made literal, perhaps wrongly */
     struct lq_array unclear_texts;
-    /* It is an earlier version: a wrong header of TOML may be what the present
-     * one has corrected, and is no error. */
+    /* The files are an earlier version. A wrong header of TOML is then no
+     * error, since the present version may have corrected it. */
     bool is_earlier;
     bool allows_owners;        /* the files may name different owners */
     const char *environment;   /* whose [defaults:NAME] count, or NULL */
