@@ -161,16 +161,7 @@ enum lq_status lq_own_init(struct lq_own *own, const struct lq_topology *plan,
     lq_map_init(&own->bindings, arena);
     lq_map_init(&own->keys, arena);
     lq_map_init(&own->entries, arena);
-    lq_map_init(&own->renamed, arena);
     add_exchanges(own);
-    for (size_t i = 0; i < plan->queue_count; ++i) {
-        const struct lq_queue *const queue = &plan->queues[i];
-
-        if (queue->renamed_from && queue->logical &&
-            queue->ownership != LQ_EXTERNAL) {
-            lq_map_keep(&own->renamed, queue->renamed_from, queue->logical);
-        }
-    }
     for (size_t i = 0; i < plan->logical_count; ++i) {
         (void)lq_map_keep(&own->entries, plan->logicals[i].entry->name,
                           &plan->logicals[i]);

@@ -33,7 +33,6 @@ struct lq_own {
     struct lq_array exchanges; /* pointers to struct lq_own_exchange */
     struct lq_map exchange_index;
     struct lq_map entries;  /* all, by name */
-    struct lq_map renamed;  /* its own entries, by `renamed_from` */
     struct lq_map bindings; /* all, by destination */
     struct lq_map keys;     /* its own, by source and routing key */
 };
