@@ -268,6 +268,32 @@ def a_dead_letter_exchange_of_the_broker_is_no_error(test, command):
     assert "LQ047" not in result.stderr, result
 
 
+def their_bounded_subscriber(test):
+    test.vhost.channel.exchange_declare("shop", "topic", durable=True)
+    test.vhost.channel.queue_declare("stats", durable=True, arguments={
+        "x-max-length": 5, "x-overflow": "reject-publish"})
+    test.vhost.channel.queue_bind("stats", "shop", "due")
+
+
+THEIR_LIMITS = {
+    "policy": (their_policy(**{"max-length": 8000000, "overflow": "reject-publish"}), retrying()),
+    "queue": (their_bounded_subscriber, definitions(
+        queue("timer", message_ttl=1000, dead_letter_exchange="shop",
+              dead_letter_routing_key="due"))),
+}
+
+
+def a_limit_from_outside_the_files_is_a_warning(test, name):
+    setup, files = THEIR_LIMITS[name]
+    setup(test)
+    team = Team(test)
+    file = write(team, files)
+    team.run("apply", file)
+    api = f"http://{broker.HOST}:{broker.setting('API_PORT')}"
+    result = team.run("lint", file, "--management-url", api, status=DRIFT)
+    assert "warning: LQ001" in result.stdout, result
+
+
 def a_comment_lets_a_plain_queue_get_the_retries(test):
     their_record(test)
     Team(test, text="# lilyq:ignore LQ036 an audit\n" + jobs()).run("sync", "--yes")
@@ -493,6 +519,7 @@ CASES = [
     *((a_comment_accepts, command) for command in ("apply", "sync", "migrate")),
     (a_subscriber_deploys_once_the_other_team_has_its_own_exchange,),
     *((a_dead_letter_exchange_of_the_broker_is_no_error, command) for command in ("apply", "sync")),
+    *((a_limit_from_outside_the_files_is_a_warning, name) for name in THEIR_LIMITS),
     (a_comment_lets_a_plain_queue_get_the_retries,),
     *((a_member_of_the_file_accepts, command) for command in ("apply", "sync")),
     *((a_listed_queue_is_restored, kind) for kind in RESTORED),

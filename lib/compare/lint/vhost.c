@@ -13,7 +13,7 @@
 static const char *const advice[LQ_LINT_CODE_COUNT] = {
     [LQ_LINT_LOSS_FULL_MAIN] =
         ("make the waiting queue a quorum queue with at-least-once "
-         "dead-lettering, or keep the other queue far below its length limit"),
+         "dead-lettering, or remove the other queue's length limit"),
     [LQ_LINT_QUORUM_OVERSHOOT] =
         ("set dead-letter-strategy to at-least-once and overflow to "
          "reject-publish, with a policy or as arguments"),
@@ -314,6 +314,20 @@ void lq_vhost_report_at(struct lq_vhost_lint *lint,
             .severity = severity,
             .place = place ? *place : (struct lq_place){.file = lint->file},
             .text = lq_shown(lint->graph->arena, text)});
+}
+
+const struct lq_policy *
+lq_vhost_planned_policy(const struct lq_vhost_lint *lint,
+                        const struct lq_setting *setting)
+{
+    const struct lq_topology *const plan = lint->input;
+    const char *const name = setting->policy->name;
+
+    if (setting->source == LQ_SET_BY_OPERATOR_POLICY) {
+        return lq_policy_among(plan->operator_policies,
+                               plan->operator_policy_count, name);
+    }
+    return lq_policy_among(plan->policies, plan->policy_count, name);
 }
 
 const struct lq_exchange *lq_vhost_planned_exchange(struct lq_vhost_lint *lint,

@@ -6,19 +6,6 @@
 #include "core/model/arguments.h"
 #include "core/state/owners.h"
 
-/* The policy or operator policy of the files that gives a setting; or NULL. */
-static const struct lq_policy *find_policy(const struct lq_topology *plan,
-                                           const struct lq_setting *setting)
-{
-    const char *const name = setting->policy->name;
-
-    if (setting->source == LQ_SET_BY_OPERATOR_POLICY) {
-        return lq_policy_among(plan->operator_policies,
-                               plan->operator_policy_count, name);
-    }
-    return lq_policy_among(plan->policies, plan->policy_count, name);
-}
-
 /* Whether a queue loses messages to the limit that is set for an argument. */
 static bool drops_messages(const struct lq_queue_node *node,
                            const char *argument)
@@ -47,7 +34,8 @@ static void check_limit(struct lq_vhost_lint *lint,
     if (!setting.policy || !drops_messages(node, argument)) {
         return;
     }
-    const struct lq_policy *const policy = find_policy(lint->input, &setting);
+    const struct lq_policy *const policy =
+        lq_vhost_planned_policy(lint, &setting);
     const bool is_shared = lq_owner_lists(lint->graph->live, owner,
                                           LQ_LINE_POLICY, setting.policy->name);
 
@@ -66,7 +54,7 @@ static void check_limit(struct lq_vhost_lint *lint,
         .identity = {.queue = name, .cause = argument, .limit = limit},
         .text = lq_shown(
             arena,
-            lq_format(arena, "%s drops messages of queue '%s' of owner '%s'",
+            lq_format(arena, "%s takes messages from queue '%s' of owner '%s'",
                       lq_vhost_setting(lint, node, argument), name, owner)),
         .advice = "narrow the pattern of the policy to your own queues"};
 

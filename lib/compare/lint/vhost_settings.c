@@ -509,6 +509,23 @@ static void check_dlq(struct lq_vhost_lint *lint,
               : "");
 }
 
+/* Whether the limit of a queue is known to come from outside the files. */
+static bool is_limited_by_others(const struct lq_vhost_lint *lint,
+                                 const struct lq_queue_node *node,
+                                 const char *limit)
+{
+    const struct lq_setting setting = lq_setting_of(&node->facts, limit);
+
+    /* a limit that the files take over from the broker is no new error */
+    if (!lint->input || lint->is_before_run) {
+        return false;
+    }
+    if (setting.policy) {
+        return !lq_vhost_planned_policy(lint, &setting);
+    }
+    return !lint->planned[node - lint->graph->nodes];
+}
+
 /* `limit` is the argument at which `target` refuses the dead letters. */
 static void report_full_target(struct lq_vhost_lint *lint,
                                const struct lq_queue_node *node,
@@ -520,14 +537,18 @@ static void report_full_target(struct lq_vhost_lint *lint,
         lint->graph->arena, "while '%s' is full (%s, reject-publish) is lost",
         name, lq_vhost_setting(lint, target, limit));
 
-    if (node->purpose == LQ_PURPOSE_WAITING) {
+    if (node->purpose != LQ_PURPOSE_WAITING) {
+        lq_vhost_report(lint, node, LQ_LINT_LOSS_FULL_DLQ,
+                        "a message that expires %s", loss);
+    } else if (is_limited_by_others(lint, target, limit)) {
+        lq_vhost_report_as(lint, node, LQ_LINT_LOSS_FULL_MAIN,
+                           LILYQ_SEVERITY_WARNING,
+                           "a message whose delay ends %s", loss);
+    } else {
         lq_vhost_report_cause(
             lint, node, LQ_LINT_LOSS_FULL_MAIN,
             (struct lq_lint_identity){.queue = name, .cause = ""},
             "a message whose delay ends %s", loss);
-    } else {
-        lq_vhost_report(lint, node, LQ_LINT_LOSS_FULL_DLQ,
-                        "a message that expires %s", loss);
     }
 }
 
