@@ -219,6 +219,24 @@ def ends_a_subscription_that_is_in_use(test):
     assert [key for _, key, _ in bindings_of(test)] == ["a"]
 
 
+def narrows_a_subscription_in_two_edits(test):
+    deploy(test, subscribed("a"))
+    test.vhost.channel.queue_declare("audit", durable=True)
+    test.vhost.channel.queue_bind("audit", "shop", "a")
+    with publishing(test, "shop", "a"):
+        assert "deploy two edits" in words(deploy(test, subscribed("b"), status=4).stderr)
+        deploy(test, subscribed("a", "b"))
+        deploy(test, subscribed("b"))
+    assert [key for _, key, _ in bindings_of(test)] == ["b"]
+
+
+def names_the_permissions_that_the_check_needs(test):
+    deploy(test, entry())
+    broker.api("PUT", f"permissions/{test.vhost.name}/{broker.setting('USER')}",
+               {"configure": r"^(?!lilyq\.lock\.keys)", "write": ".*", "read": ".*"})
+    assert "lilyq permissions" in deploy(test, entry(routing_key="new"), status=4).stderr
+
+
 def refuses_a_revert_while_the_new_key_is_in_use(test):
     deploy(test, subscribed("a"))
     lilyq(test, subscribed("b"), "apply")
@@ -351,6 +369,8 @@ CASES = [
     (replaces_a_key_whose_publishers_have_stopped,),
     (takes_the_word_that_publishers_have_stopped,),
     (ends_a_subscription_that_is_in_use,),
+    (narrows_a_subscription_in_two_edits,),
+    (names_the_permissions_that_the_check_needs,),
     (refuses_a_revert_while_the_new_key_is_in_use,),
     (says_that_a_preview_makes_no_check,),
     (checks_a_key_without_side_effects_of_a_policy,),

@@ -20,18 +20,16 @@ struct key_search {
     struct lq_former_keys keys;
 };
 
-/*
- * Whether a further binding to an exchange only gets copies. An exchange of a
- * plugin may share its messages out, or send its history to a new binding.
- */
-static bool can_be_checked(const struct lq_live *live, const char *name)
+/* Whether an exchange, which may be predeclared, has one of the `types`. */
+static bool routes_as(const struct lq_live *live, const char *name,
+                      const char *types)
 {
     const struct lq_live_exchange *const exchange =
         lq_live_exchange(live, name);
     const char *const type =
         exchange ? lq_routing_type(exchange) : lq_predeclared_type(name);
 
-    return type && lq_is_listed("direct, fanout, headers, topic", type);
+    return type && lq_is_listed(types, type);
 }
 
 /* The names of the queues that a binding brings messages to. */
@@ -350,7 +348,9 @@ struct lq_former_keys lq_former_keys_find(const struct lq_vhost_change *change,
         if (!is_replaced || moves_all_keys(&search, at)) {
             continue;
         }
-        if (can_be_checked(before, at->source)) {
+        /* an exchange of a plugin may share its messages out, or send its
+           history to a new binding */
+        if (routes_as(before, at->source, "direct, fanout, headers, topic")) {
             add_binding(&search, at);
         } else if (!lq_live_is_source(after, at->source)) {
             search.keys.unchecked = at;
@@ -418,15 +418,6 @@ static bool route_has_passed(const struct lq_queue_graph *graph,
     return false;
 }
 
-static bool routes_by_headers(const struct lq_live *live, const char *name)
-{
-    const struct lq_live_exchange *const exchange =
-        lq_live_exchange(live, name);
-
-    return exchange &&
-           lq_str_equal_or_null(lq_routing_type(exchange), "headers");
-}
-
 /* A message, and where it goes before and after the run. */
 struct routed_message {
     const struct lq_message *message;
@@ -445,7 +436,7 @@ static bool will_reach(const struct lq_queue_graph *after,
     for (const struct lq_live_binding *at =
              lq_live_bindings_to(after->live, queue);
          at; at = at->next) {
-        if (routes_by_headers(after->live, at->source) &&
+        if (routes_as(after->live, at->source, "headers") &&
             route_has_passed(after, at->source) &&
             matches_headers(at, routed->message)) {
             return true;

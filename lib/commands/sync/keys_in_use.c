@@ -1,6 +1,7 @@
 /* Asks the broker whether publishers still use a key that the run replaces. */
 #include "commands/sync/run.h"
 
+#include "broker/amqp/library.h"
 #include "change/loss/former_keys.h"
 #include "core/base/clock.h"
 #include "core/base/hooks.h"
@@ -78,6 +79,9 @@ static void advise_on_key(const struct lq_steps_run *run,
                    "repeat this run once all publishers use the new key");
     }
     lq_way_out(run->diags, STOP_PUBLISHERS);
+    lq_way_out(run->diags,
+               "if the queue no longer needs these messages, deploy two edits: "
+               "add the new key, and then remove the former key");
 }
 
 /* Adds the error of a check that has not been made. */
@@ -198,6 +202,10 @@ static enum lq_status watch_former_keys(struct lq_session *session,
         refuse_unchecked(keys->first->binding,
                          answer.shown ? answer.shown : answer.text,
                          session->diags);
+        if (answer.code == AMQP_ACCESS_REFUSED) {
+            lq_diags_classify(session->diags, LILYQ_PROBLEM_NO_PERMISSION,
+                              NULL);
+        }
     }
     return status == LQ_OK ? delete_watch_queue(session, keys, name) : status;
 }
