@@ -144,7 +144,7 @@ static void write_to_do(struct diff_printer *printer, enum lilyq_finding kind,
 static bool goes_without_saying(const struct diff_printer *printer,
                                 const struct lq_finding *finding)
 {
-    return finding->is_covered && !finding->suggests_rename &&
+    return finding->is_covered && !finding->rename_advice &&
            (printer->style->fail_on & 1U << lq_finding_kind(finding->code)) &&
            (lq_finding_remedy(finding->code) == LQ_REMEDY_APPLY ||
             finding->code == LQ_BINDING_ORPHANED ||

@@ -453,7 +453,7 @@ static void find_new_routes(struct adviser *it)
         const struct lq_finding *const at = lq_diff_at(it->diff, i);
         const unsigned mender = lq_finding_mender(at);
 
-        it->reroutes |= at->suggests_rename;
+        it->reroutes |= at->rename_advice != NULL;
         if (mender && at->binding && at->role == LQ_ROLE_MAIN) {
             lq_map_keep(&destinations, at->name, it);
             binds |= mender == LILYQ_MENDS_APPLY;
@@ -629,7 +629,7 @@ static void cover_findings(struct adviser *it)
     for (size_t i = 0; i < it->diff->findings.count; ++i) {
         struct lq_finding *const at = lq_array_at(&it->diff->findings, i);
 
-        if (at->resource == LQ_VHOST || (at->reason && !at->suggests_rename)) {
+        if (at->resource == LQ_VHOST || (at->reason && !at->rename_advice)) {
             continue;
         }
         const struct lq_step deletion = lq_deletion_of(at, NULL);
@@ -655,7 +655,7 @@ static void cover_findings(struct adviser *it)
             at->is_covered = false;
         }
         /* advice on a rename or on publishers still holds */
-        at->advice = at->suggests_rename || at->by_name ? at->advice : advice;
+        at->advice = at->rename_advice || at->by_name ? at->advice : advice;
     }
 }
 

@@ -148,7 +148,6 @@ static void suggest(const struct bound_alike *group,
     }
     const struct lq_few parts = advise_rename(group, plan, arena);
 
-    finding->suggests_rename = true;
     finding->rename_advice = lq_clone(arena, &parts, sizeof(parts));
     finding->advice =
         lq_format(arena, "%s: %s", parts.texts[0], parts.texts[1]);

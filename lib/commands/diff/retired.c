@@ -188,7 +188,7 @@ void lq_advise_owner(const struct lq_owner_job *job,
     for (size_t i = 0; i < drift->diff.findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(&drift->diff, i);
 
-        if (at->suggests_rename) {
+        if (at->rename_advice) {
             lq_array_add(&renamed, &at->name, diags->arena);
         }
     }

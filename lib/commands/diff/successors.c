@@ -73,7 +73,7 @@ static void check_rename(const struct lq_successor_case *about,
                                  : NULL;
     const struct lq_few *const parts = finding->rename_advice;
 
-    if (harm && parts) {
+    if (harm) {
         lq_error(diags, NULL, "%s, since %s", harm, parts->texts[0]);
         for (size_t i = 1; i < parts->count; ++i) {
             lq_way_out(diags, "%s", parts->texts[i]);
@@ -195,7 +195,7 @@ bool lq_refuse_successors(const struct lq_successor_case *about,
     for (size_t i = 0; i < drift.diff.findings.count; ++i) {
         const struct lq_finding *const at = lq_diff_at(&drift.diff, i);
 
-        if (at->suggests_rename) {
+        if (at->rename_advice) {
             lq_map_keep(&suggested, at->name, at);
             check_rename(about, at, diags);
         }

@@ -191,12 +191,11 @@ struct lq_finding {
     /* An extra binding is from an exchange that the files do not bind to this
        queue or, for an exchange, do not have. An application may need it. */
     bool source_unplanned;
-    bool suggests_rename; /* `advice` does */
     bool is_listed;       /* it has left the files, and their owner lists it */
     bool is_retention;    /* a policy among the `retentions` of own_policies.h */
     const char *reason;   /* why it stays, or else the text of a note */
-    /* With `suggests_rename`, `advice` in parts: the evidence, and then each
-       way out. NULL if memory ran out. */
+    /* If `advice` suggests a rename, its parts: the evidence, and then each way
+       out. Otherwise NULL. */
     const struct lq_few *rename_advice;
     /* These two are set by lq_judge_unplanned(); see findings/verdict.h. */
     unsigned evidence; /* enum lq_evidence */
