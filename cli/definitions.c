@@ -71,6 +71,18 @@ enum exit_code definitions_prepare(struct invocation *invocation,
     enum exit_code code =
         file || lilyq_error_count(run) == 0 ? set_scope(invocation) : EXIT_DONE;
 
+    /* '--dlq' needs no entry, and may mean a queue in any vhost of the file */
+    const bool takes_only_entries =
+        !option_applies(invocation->command, &from_vhost_option) &&
+        !option_text(invocation, &option_dlq) &&
+        !option_named(invocation, "to-quorum");
+    /* a file whose entries are invalid may have left the run without any */
+    const bool has_entries =
+        input_has_entries(invocation) || lilyq_error_count(run) > 0;
+
+    if (code == EXIT_DONE && takes_only_entries && has_entries) {
+        code = option_set(invocation, LILYQ_OPTION_ENTRIES_ONLY, 1);
+    }
     if (code != EXIT_DONE) {
         return code;
     }
@@ -81,25 +93,17 @@ enum exit_code definitions_prepare(struct invocation *invocation,
                    ? EXIT_DONE
                    : EXIT_INVALID;
     }
-    /* '--dlq' needs no entry, and may mean a queue in any vhost of the file */
-    if (!option_applies(invocation->command, &from_vhost_option) &&
-        !option_text(invocation, &option_dlq) &&
-        !option_named(invocation, "to-quorum")) {
-        /* a file whose entries are invalid may have left the run without any */
-        if (input_has_entries(invocation) || lilyq_error_count(run) > 0) {
-            code = option_set(invocation, LILYQ_OPTION_ENTRIES_ONLY, 1);
-        } else if (needs_entries && !invocation->command->traits.finds_queues) {
-            return command_refuse(
-                invocation,
-                "%s is a definitions file, but '%s' needs queue entries; %s",
-                file, invocation->command->name,
-                option_applies(invocation->command, &option_dlq)
-                    ? "name a dead-letter queue with '--dlq'"
-                    : "plan, apply, diff, sync, lint, migrate and prune take "
-                      "it");
-        }
+    if (takes_only_entries && !has_entries && needs_entries &&
+        !invocation->command->traits.finds_queues) {
+        return command_refuse(
+            invocation,
+            "%s is a definitions file, but '%s' needs queue entries; %s", file,
+            invocation->command->name,
+            option_applies(invocation->command, &option_dlq)
+                ? "name a dead-letter queue with '--dlq'"
+                : "plan, apply, diff, sync, lint, migrate and prune take it");
     }
-    if (code == EXIT_DONE && lilyq_error_count(run) == 0) {
+    if (lilyq_error_count(run) == 0) {
         /* planning sorts the warnings so far; they are shown after it */
         const size_t shown = invocation->shown;
 

@@ -237,12 +237,7 @@ enum lilyq_option {
      * the warnings that this text has are no problems too */
     LILYQ_OPTION_REVIEW_SHOWN,
     /* text, for lilyq_plan(): lines with the paths of files that are not
-     * deployed, but whose objects lilyq_prune() and lilyq_sync() must keep. A
-     * path that ends in '/' stands for the files of that directory that only
-     * add to the loaded entries: definitions that bind a queue or an entry's
-     * exchange without declaring it, and INI with [exchange:NAME] or
-     * [bindings:NAME] and no entry. Such a file counts only if the broker has
-     * one of its routes. A later line "!PATH" leaves a file out of them */
+     * deployed, but whose objects lilyq_prune() and lilyq_sync() must keep. */
     LILYQ_OPTION_SKIPPED_FILES,
     /* 0 or 1: the checks of lilyq_sync(), lilyq_migrate(), lilyq_prune() and
      * lilyq_apply() may read queues that an application may consume, also in a
@@ -280,7 +275,8 @@ enum lilyq_option {
     /* 0 or 1: lilyq_lint() looks only for errors, in all files */
     LILYQ_OPTION_LINT_ERRORS,
     /* 0 or 1, for lilyq_plan(): definitions files give the entries only their
-     * owner and virtual host. Such a plan is not for deploying or comparing */
+     * owner and virtual host, and one that is not loaded is no error. Such a
+     * plan is not for deploying or comparing */
     LILYQ_OPTION_ENTRIES_ONLY,
     /* 0 or 1: the caller passes policy options if the entries need policies,
      * and not on request. A policy of a definitions file that differs is then a
@@ -290,8 +286,11 @@ enum lilyq_option {
     LILYQ_OPTION_DEFAULT_POLICIES,
     /* text, for lilyq_plan(): lines with the paths of files that are not
      * loaded. Each that is part of the loaded topology is an error; an export
-     * or another owner's file is not. Directories and "!PATH" are as for
-     * LILYQ_OPTION_SKIPPED_FILES. See LILYQ_INFO_UNREAD_FILES */
+     * or another owner's file is not. A path that ends in '/' stands for the
+     * files of that directory that only add to the loaded entries: definitions
+     * that bind a queue or an entry's exchange without declaring it, and INI
+     * with [exchange:NAME] or [bindings:NAME] and no entry. A later line
+     * "!PATH" leaves a file out of them. See LILYQ_INFO_UNREAD_FILES */
     LILYQ_OPTION_NEARBY_FILES,
 };
 

@@ -353,12 +353,19 @@ done
 cd named || bail_out 'no directory'
 printf '%s\n' '' '[bindings:mail]' 'exchange_name = amq.topic' 'routing_keys = b' >'my keys.ini'
 echo '{"exchanges": [], "queues": [{"name": "plain"}]}' >definitions.json
-for command in plan lint apply diff 'sync --yes' migrate 'prune --dry-run' 'dlq list' 'dlq show mail' \
-    'explain mail' policies permissions alerts rehearse 'mcp --state-dir state'; do
-    read -ra words <<<"$command"
+# skips COMMAND: the status, and the files that the command refuses to skip.
+skips() {
+    read -ra words <<<"$1"
     run "$lilyq" "${words[@]}"
-    is "$status $(sed -n 's/: this file is not read.*//p' <<<"$err" | paste -sd ,)" \
-        '2 definitions.json,my keys.ini:2,routes.json' "$command names each file that it would skip"
+    echo "$status $(sed -n 's/: this file is not read.*//p' <<<"$err" | paste -sd ,)"
+}
+for command in plan lint apply diff 'sync --yes' migrate 'prune --dry-run'; do
+    is "$(skips "$command")" '2 definitions.json,my keys.ini:2,routes.json' \
+        "$command names each file that it would skip"
+done
+for command in 'dlq list' 'dlq show mail' 'explain mail' policies permissions alerts rehearse \
+    'mcp --state-dir state'; do
+    is "$(skips "$command")" '2 my keys.ini:2' "$command does not lack definitions"
 done
 run "$lilyq" plan -o definitions --fail-on never
 mapfile -t advice < <(sed -n 's/^lilyq: .*: lilyq //p' <<<"$err")
@@ -385,6 +392,8 @@ cp ../export.json definitions.json
 cp ../export.json ../saved.json .
 cp lilyq.ini old.ini
 passes 'an export, a saved plan and a copy are no error'
+echo '{"users": [], "vhosts": [{"name": "/"}], "queues": [], "exchanges": []}' >definitions.json
+passes 'nor are definitions without a topology'
 : >definitions.json
 passes 'nor is a file that the shell has just emptied for the output'
 echo '{"definitions": {"queues": {"type": "array"}}}' >definitions.json

@@ -87,16 +87,6 @@ enum lilyq_status lilyq_plan(struct lilyq *run)
     run->wanted.skipped = lq_skipped_read(
         &run->wanted, lq_option_text(run, LILYQ_OPTION_SKIPPED_FILES),
         &run->arena);
-    for (const struct lq_skipped_file *at = run->wanted.skipped; at;
-         at = at->next) {
-        if (at->is_guess) {
-            lq_warning(
-                &run->diags, NULL,
-                "%s is not read, and may have further bindings of the "
-                "entries: name the directory, or the files that are meant",
-                at->name);
-        }
-    }
     enum lq_status status = lq_wanted_plan(&run->wanted, &run->diags);
     if (status == LQ_OK && run->diags.error_count > run->option_errors) {
         status = LQ_INVALID;

@@ -156,8 +156,7 @@ struct lq_array lq_session_skipped(struct lilyq *run,
 
     for (const struct lq_skipped_file *at = wanted->skipped; at;
          at = at->next) {
-        /* a guess has its own warning */
-        if (!at->is_guess && (!at->plan || !lq_topology_is_empty(at->plan))) {
+        if (!at->plan || !lq_topology_is_empty(at->plan)) {
             add_text(&list, lq_format(list.arena,
                                       "%s is not read: name the files that are "
                                       "meant",

@@ -305,7 +305,7 @@ static void check_rename(const struct lq_steps_run *run,
             : NULL;
     const char *const file =
         part
-            ? lq_skipped_file_with(run->wanted.first.all, &part->before,
+            ? lq_skipped_file_with(run->wanted.first.all,
                                    lq_json_get_text(change->before, "name", ""))
             : NULL;
 

@@ -3,80 +3,22 @@
 #include "core/base/text.h"
 #include "core/state/planned.h"
 
-/* What a broker shows of a file that was only found in a directory. */
-enum deployment { NOT_DEPLOYED, DEPLOYED, DEPLOYED_BY_OWNER };
-
-/*
- * Such a file counts as deployed if the broker has a binding between two
- * objects that the file binds, and the plan lacks that binding. Its key may
- * differ, since the file may have been edited.
- */
-static enum deployment find_deployment(const struct lq_topology *plan,
-                                       const struct lq_live *live,
-                                       const struct lq_topology *skipped)
-{
-    struct lq_arena *const arena = live->arena;
-    const struct lq_owner_list *const list =
-        lq_owner_list_of(live, plan->owner);
-    struct lq_line_set planned = lq_line_set_new(arena);
-    struct lq_map ends = {.arena = arena};
-    enum deployment found = NOT_DEPLOYED;
-
-    for (const struct lq_topology *at = skipped; at; at = at->next) {
-        const bool is_here = !at->vhost || at->portable ||
-                             lq_str_equal_or_null(at->vhost, live->vhost);
-
-        for (size_t i = 0; is_here && i < at->binding_count; ++i) {
-            lq_map_keep(&ends, lq_binding_ends_id(&at->bindings[i], arena), at);
-        }
-    }
-    lq_plan_lines(plan, &planned);
-    for (size_t i = 0; i < live->bindings.count; ++i) {
-        const struct lq_binding *const binding =
-            lq_planned_binding_of(lq_live_binding_at(live, i), arena);
-
-        if (!binding ||
-            !lq_map_get(&ends, lq_binding_ends_id(binding, arena))) {
-            continue;
-        }
-        const char *const line = lq_binding_line(binding, arena);
-        if (lq_line_set_has(&planned, line)) {
-            continue;
-        }
-        if (list && lq_line_set_has(&list->lines, line)) {
-            return DEPLOYED_BY_OWNER;
-        }
-        found = DEPLOYED;
-    }
-    return found;
-}
-
-/* The same for any skipped file; one with errors may be deployed. */
-static enum deployment deployment_of(const struct lq_skipped_file *file,
-                                     const struct lq_topology *plan,
-                                     const struct lq_live *live)
-{
-    return file->is_guess && file->plan
-               ? find_deployment(plan, live, file->plan)
-               : DEPLOYED;
-}
-
 /*
  * Whether the owner has deployed another version of a skipped file, which now
  * declares `lines`. What the edit has taken out must stay until its successor
- * is deployed. `is_of_owner`: the caller knows that the owner has deployed it.
+ * is deployed.
  */
 static bool has_edits(const struct lq_topology *plan,
                       const struct lq_live *live,
                       const struct lq_topology *skipped,
-                      const struct lq_line_set *lines, bool is_of_owner)
+                      const struct lq_line_set *lines)
 {
     const struct lq_owner_list *const list =
         lq_owner_list_of(live, plan->owner);
     struct lq_line_set planned = lq_line_set_new(live->arena);
+    bool is_of_owner = lq_str_equal_or_null(skipped->owner, plan->owner);
     bool has_new = false;
 
-    is_of_owner |= lq_str_equal_or_null(skipped->owner, plan->owner);
     lq_plan_lines(plan, &planned);
     for (size_t i = 0; list && i < lines->items.count; ++i) {
         const char *const line = lq_line_at(lines, i);
@@ -104,17 +46,12 @@ struct lq_array lq_skipped_lines(const struct lq_topology *plan,
          file = file->next) {
         struct lq_skipped_lines item = {file, lq_line_set_new(live->arena),
                                         false};
-        const enum deployment deployment = deployment_of(file, plan, live);
 
-        if (deployment == NOT_DEPLOYED) {
-            continue;
-        }
         for (const struct lq_topology *at = file->plan; at; at = at->next) {
             lq_plan_lines(at, &item.lines);
         }
         item.has_edits =
-            file->plan && has_edits(plan, live, file->plan, &item.lines,
-                                    deployment == DEPLOYED_BY_OWNER);
+            file->plan && has_edits(plan, live, file->plan, &item.lines);
         for (const struct lq_topology *at = file->plan; at; at = at->next) {
             lq_external_lines(at, live, &item.lines);
         }
@@ -124,14 +61,13 @@ struct lq_array lq_skipped_lines(const struct lq_topology *plan,
 }
 
 const char *lq_skipped_file_with(const struct lq_topology *plan,
-                                 const struct lq_live *live, const char *queue)
+                                 const char *queue)
 {
     for (const struct lq_skipped_file *file = plan->skipped; file;
          file = file->next) {
         for (const struct lq_topology *at = file->plan; at; at = at->next) {
             for (size_t i = 0; i < at->queue_count; ++i) {
-                if (lq_str_equal(at->queues[i].name, queue) &&
-                    deployment_of(file, plan, live) != NOT_DEPLOYED) {
+                if (lq_str_equal(at->queues[i].name, queue)) {
                     return file->name;
                 }
             }

@@ -12,15 +12,12 @@ struct lq_skipped_lines {
                        still be the file's */
 };
 
-/*
- * Returns these for each skipped file of a whole plan, in the arena of `live`.
- * Leaves out a file that `is_guess`, unless `live` shows that it is deployed.
- */
+/* These for each skipped file of a whole plan, in the arena of `live`. */
 struct lq_array lq_skipped_lines(const struct lq_topology *plan,
                                  const struct lq_live *live);
 
-/* The name of such a file that declares or binds a queue; or NULL. */
+/* The name of a skipped file that declares or binds a queue; or NULL. */
 const char *lq_skipped_file_with(const struct lq_topology *plan,
-                                 const struct lq_live *live, const char *queue);
+                                 const char *queue);
 
 #endif

@@ -220,45 +220,17 @@ static struct lq_array load_directory(const struct lq_config *model,
     return files;
 }
 
-/* Puts the additions in a directory before `*first`. */
-static void read_directory(const struct lq_config *model, const char *directory,
-                           const char *known, struct lq_arena *arena,
-                           const struct lq_skipped_file **first)
-{
-    const struct lq_array files =
-        load_directory(model, directory, known, arena);
-
-    for (size_t i = 0; i < files.count; ++i) {
-        const struct nearby_file *const found = lq_array_pointer(&files, i);
-        const struct lq_skipped_file file = {lq_shown(arena, found->path),
-                                             found->plan, *first, true};
-
-        if (is_addition(found, model, arena)) {
-            *first = lq_clone(arena, &file, sizeof(file));
-        }
-    }
-}
-
 const struct lq_skipped_file *lq_skipped_read(const struct lq_wanted *wanted,
                                               const char *paths,
                                               struct lq_arena *arena)
 {
-    const struct lq_config *const model = wanted->config;
     const struct lq_skipped_file *first = NULL;
-    bool has_directory = false;
 
     for (const char *rest = paths; rest && *rest;) {
         const char *const path = lq_next_part(&rest, "\n", arena);
-        struct lq_skipped_file file = {lq_shown(arena, path), NULL, first,
-                                       false};
+        struct lq_skipped_file file = {lq_shown(arena, path), NULL, first};
 
-        if (has_directory && *path == '!') {
-            continue;
-        }
-        if (lq_ascii_has_suffix(path, "/")) {
-            has_directory = true;
-            read_directory(model, path, paths, arena, &first);
-        } else if (read_file(model, path, arena, &file)) {
+        if (read_file(wanted->config, path, arena, &file)) {
             first = lq_clone(arena, &file, sizeof(file));
         }
     }
@@ -346,6 +318,34 @@ static bool mentions_topology(const struct nearby_file *file,
     return lq_ascii_has_suffix(file->path, ".ini");
 }
 
+/* Whether valid definitions have only users, virtual hosts and the like. */
+static bool has_no_topology(const struct lq_topology *plan)
+{
+    for (const struct lq_topology *at = plan; at; at = at->next) {
+        if (!lq_topology_is_empty(at)) {
+            return false;
+        }
+    }
+    return plan != NULL;
+}
+
+/* Whether a file of definitions would add nothing to the entries of a run. */
+static bool adds_no_definitions(const struct lq_wanted *wanted,
+                                const struct lq_config *config,
+                                struct lq_diags *unheard)
+{
+    if (wanted->config->entries.count == 0) {
+        return false;
+    }
+    if (wanted->entries_only) {
+        return true;
+    }
+    const struct lq_topology *const plan =
+        plan_file(config, wanted->config, unheard);
+
+    return is_export(plan) || has_no_topology(plan);
+}
+
 /* Checks a file that has a default name, and so counts whatever it adds. */
 static void check_default_file(struct unread_search *search, const char *path)
 {
@@ -383,8 +383,7 @@ static void check_default_file(struct unread_search *search, const char *path)
     } else if (config->route_sections.count > 0) {
         refuse_sections(search, &file);
     } else if (config->definitions.count > 0) {
-        if (model->entries.count == 0 ||
-            !is_export(plan_file(config, model, &unheard))) {
+        if (!adds_no_definitions(search->wanted, config, &unheard)) {
             refuse(search, &file, 0, "has definitions");
         }
     } else if (config->broker.place.file || config->broker.next) {
@@ -491,7 +490,7 @@ static void check_directory(struct unread_search *search, const char *directory,
         }
         if (has_only_sections(&file->config)) {
             refuse_sections(search, file);
-        } else {
+        } else if (!search->wanted->entries_only) {
             refuse(search, file, 0, "has further bindings of the entries");
         }
     }

@@ -7,9 +7,7 @@
 /*
  * Plans each file of `paths`, which has one on each line or is NULL, with the
  * settings of `wanted`. Reports nothing. Returns the first of the files that
- * are about queues, or NULL. A lack of memory is noted in the arena. A path
- * that ends in '/' stands for the files of that directory that only add to the
- * entries: see LILYQ_OPTION_SKIPPED_FILES.
+ * are about queues, or NULL. A lack of memory is noted in the arena.
  */
 const struct lq_skipped_file *lq_skipped_read(const struct lq_wanted *wanted,
                                               const char *paths,

@@ -173,7 +173,6 @@ struct lq_skipped_file {
     /* With each of its vhosts, and its owner; NULL: the file has errors. */
     const struct lq_topology *plan;
     const struct lq_skipped_file *next;
-    bool is_guess; /* it was only found in a directory, and may be unrelated */
 };
 
 /*

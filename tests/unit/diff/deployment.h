@@ -294,7 +294,7 @@ static inline const struct lq_wanted *input_of(const struct deployment *it,
     const struct lq_skipped_file skipped = {
         "skipped.json",
         it->skipped && *it->skipped != '!' ? plan_of(arena, it->skipped) : NULL,
-        NULL, false};
+        NULL};
 
     struct lq_wanted *const wanted = wanted_of(
         arena,
