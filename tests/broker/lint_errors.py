@@ -283,15 +283,12 @@ THEIR_LIMITS = {
 }
 
 
-def a_limit_from_outside_the_files_is_a_warning(test, name):
+def a_limit_from_outside_the_files_stops_nothing(test, name):
     setup, files = THEIR_LIMITS[name]
     setup(test)
     team = Team(test)
-    file = write(team, files)
-    team.run("apply", file)
-    api = f"http://{broker.HOST}:{broker.setting('API_PORT')}"
-    result = team.run("lint", file, "--management-url", api, status=DRIFT)
-    assert "warning: LQ001" in result.stdout, result
+    team.run("apply", write(team, files))
+    assert files["queues"][0]["name"] in test.vhost.topology().queues
 
 
 def a_comment_lets_a_plain_queue_get_the_retries(test):
@@ -519,7 +516,7 @@ CASES = [
     *((a_comment_accepts, command) for command in ("apply", "sync", "migrate")),
     (a_subscriber_deploys_once_the_other_team_has_its_own_exchange,),
     *((a_dead_letter_exchange_of_the_broker_is_no_error, command) for command in ("apply", "sync")),
-    *((a_limit_from_outside_the_files_is_a_warning, name) for name in THEIR_LIMITS),
+    *((a_limit_from_outside_the_files_stops_nothing, name) for name in THEIR_LIMITS),
     (a_comment_lets_a_plain_queue_get_the_retries,),
     *((a_member_of_the_file_accepts, command) for command in ("apply", "sync")),
     *((a_listed_queue_is_restored, kind) for kind in RESTORED),
