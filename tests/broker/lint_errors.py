@@ -129,6 +129,10 @@ NEW = {
     "a bounded queue behind a delay queue": (None, retrying(), BOUNDED_TWIN, "LQ001"),
     "a bounded queue behind a bound delay queue": (None, None, {**retrying(), "queues": [
         queue("jobs", max_length=5, overflow="reject-publish"), retrying()["queues"][1]]}, "LQ001"),
+    **{f"a bounded queue under a host's limit, with {name}": (
+        their_policy(**{"max-length": 4}), None, {**retrying(), "queues": [
+            queue("jobs", overflow="reject-publish", **{name: 5000000}),
+            retrying()["queues"][1]]}, "LQ001") for name in ("max_length", "max_length_bytes")},
     "a policy that expires another owner's messages": (
         their_entry, None, definitions(queue("jobs"), policies=[
             policy("stale", "^(jobs|ledger.dlq)", message_ttl=3600000)]), "LQ040"),
@@ -207,7 +211,7 @@ def prepare(test, row):
 
 def status_of(command, row):
     """Another team's policy that is in force against the files remains as drift."""
-    has_policy = row[0] not in (None, their_entry) and row[3] in ("LQ034", "LQ040")
+    has_policy = row[0] not in (None, their_entry) and row[3] in ("LQ001", "LQ034", "LQ040")
     return DRIFT if command == "sync" and (has_policy or row[0] is their_record) else 0
 
 

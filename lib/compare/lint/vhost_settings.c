@@ -37,16 +37,20 @@ static bool is_set_to(const struct lq_queue_node *node, const char *argument,
     return lq_str_equal_or_null(lq_queue_text(node, argument), value);
 }
 
+static const char *const length_limits[] = {"x-max-length",
+                                            "x-max-length-bytes"};
+
+static bool is_reachable(int64_t limit)
+{
+    return limit >= 0 && limit < LQ_UNREACHABLE_BOUND;
+}
+
 /* The argument of a length limit that is in force, or NULL. */
 static const char *length_limit(const struct lq_queue_node *node)
 {
-    static const char *const limits[] = {"x-max-length", "x-max-length-bytes"};
-
-    for (size_t i = 0; i < LQ_COUNT_OF(limits); ++i) {
-        const int64_t limit = lq_queue_number(node, limits[i]);
-
-        if (limit >= 0 && limit < LQ_UNREACHABLE_BOUND) {
-            return limits[i];
+    for (size_t i = 0; i < LQ_COUNT_OF(length_limits); ++i) {
+        if (is_reachable(lq_queue_number(node, length_limits[i]))) {
+            return length_limits[i];
         }
     }
     return NULL;
@@ -509,21 +513,38 @@ static void check_dlq(struct lq_vhost_lint *lint,
               : "");
 }
 
-/* Whether the limit of a queue is known to come from outside the files. */
-static bool is_limited_by_others(const struct lq_vhost_lint *lint,
-                                 const struct lq_queue_node *node,
-                                 const char *limit)
+/* Whether a table has a limit that a queue can reach. */
+static bool has_limit(const struct lq_live_arguments *table, const char *key)
 {
-    const struct lq_setting setting = lq_setting_of(&node->facts, limit);
+    const struct lq_live_argument *const limit = lq_live_argument(table, key);
 
+    return limit && is_reachable(limit->number);
+}
+
+/* Whether all limits of a queue are known to come from outside the files. */
+static bool is_limited_by_others(const struct lq_vhost_lint *lint,
+                                 const struct lq_queue_node *node)
+{
     /* a limit that the files take over from the broker is no new error */
     if (!lint->input || lint->is_before_run) {
         return false;
     }
-    if (setting.policy) {
-        return !lq_vhost_planned_policy(lint, &setting);
+    const bool is_planned = lint->planned[node - lint->graph->nodes];
+
+    for (size_t i = 0; i < LQ_COUNT_OF(length_limits); ++i) {
+        const struct lq_setting setting =
+            lq_setting_of(&node->facts, length_limits[i]);
+
+        if (is_planned &&
+            has_limit(&node->queue->arguments, length_limits[i])) {
+            return false;
+        }
+        if (setting.policy && is_reachable(setting.number) &&
+            lq_vhost_planned_policy(lint, &setting)) {
+            return false;
+        }
     }
-    return !lint->planned[node - lint->graph->nodes];
+    return true;
 }
 
 /* `limit` is the argument at which `target` refuses the dead letters. */
@@ -540,7 +561,7 @@ static void report_full_target(struct lq_vhost_lint *lint,
     if (node->purpose != LQ_PURPOSE_WAITING) {
         lq_vhost_report(lint, node, LQ_LINT_LOSS_FULL_DLQ,
                         "a message that expires %s", loss);
-    } else if (is_limited_by_others(lint, target, limit)) {
+    } else if (is_limited_by_others(lint, target)) {
         lq_vhost_report_as(lint, node, LQ_LINT_LOSS_FULL_MAIN,
                            LILYQ_SEVERITY_WARNING,
                            "a message whose delay ends %s", loss);
