@@ -275,8 +275,7 @@ enum lilyq_option {
     /* 0 or 1: lilyq_lint() looks only for errors, in all files */
     LILYQ_OPTION_LINT_ERRORS,
     /* 0 or 1, for lilyq_plan(): definitions files give the entries only their
-     * owner and virtual host, and one that is not loaded is no error. Such a
-     * plan is not for deploying or comparing */
+     * owner and virtual host. Such a plan is not for deploying or comparing */
     LILYQ_OPTION_ENTRIES_ONLY,
     /* 0 or 1: the caller passes policy options if the entries need policies,
      * and not on request. A policy of a definitions file that differs is then a

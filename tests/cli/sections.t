@@ -367,6 +367,16 @@ for command in 'dlq list' 'dlq show mail' 'explain mail' policies permissions al
     'mcp --state-dir state'; do
     is "$(skips "$command")" '2 my keys.ini:2' "$command does not lack definitions"
 done
+mv definitions.json ../plain.json
+for member in '"lilyq_owner": "shop"' '"lilyq_forget": ["old"]' \
+    '"queues": [{"name": "plain", "vhost": "prod"}]' \
+    '"policies": [{"name": "p", "pattern": "mail", "definition": {"max-length": 5}}]'; do
+    echo "{$member, \"exchanges\": []}" >definitions.json
+    for command in plan policies; do
+        has "$(skips "$command")" '2 definitions.json,' "$command lacks definitions with $member"
+    done
+done
+mv ../plain.json definitions.json
 run "$lilyq" plan -o definitions --fail-on never
 mapfile -t advice < <(sed -n 's/^lilyq: .*: lilyq //p' <<<"$err")
 eval "run \"\$lilyq\" ${advice[0]}"

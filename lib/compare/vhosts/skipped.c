@@ -6,6 +6,7 @@
 #include "core/base/stream.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
+#include "core/model/removal.h"
 #include "plan/definitions/sections.h"
 #include "plan/entries/directory.h"
 #include "plan/entries/owner.h"
@@ -318,32 +319,26 @@ static bool mentions_topology(const struct nearby_file *file,
     return lq_ascii_has_suffix(file->path, ".ini");
 }
 
-/* Whether valid definitions have only users, virtual hosts and the like. */
-static bool has_no_topology(const struct lq_topology *plan)
+/*
+ * Whether reading valid definitions would not change a run on entries. Even a
+ * run that plans only entries takes their owner, vhost and policies.
+ */
+static bool adds_nothing(const struct lq_wanted *wanted,
+                         const struct lq_topology *plan)
 {
-    for (const struct lq_topology *at = plan; at; at = at->next) {
-        if (!lq_topology_is_empty(at)) {
-            return false;
-        }
-    }
-    return plan != NULL;
-}
-
-/* Whether a file of definitions would add nothing to the entries of a run. */
-static bool adds_no_definitions(const struct lq_wanted *wanted,
-                                const struct lq_config *config,
-                                struct lq_diags *unheard)
-{
-    if (wanted->config->entries.count == 0) {
+    if (!plan || plan->next || lq_has_removals(plan)) {
         return false;
     }
-    if (wanted->entries_only) {
-        return true;
+    if (plan->policy_count + plan->operator_policy_count > 0) {
+        return false;
     }
-    const struct lq_topology *const plan =
-        plan_file(config, wanted->config, unheard);
-
-    return is_export(plan) || has_no_topology(plan);
+    if (plan->owner && !lq_str_equal_or_null(plan->owner, wanted->owner)) {
+        return false;
+    }
+    if (plan->vhost && !lq_str_equal(plan->vhost, "/")) {
+        return false;
+    }
+    return wanted->entries_only || lq_topology_is_empty(plan);
 }
 
 /* Checks a file that has a default name, and so counts whatever it adds. */
@@ -383,7 +378,10 @@ static void check_default_file(struct unread_search *search, const char *path)
     } else if (config->route_sections.count > 0) {
         refuse_sections(search, &file);
     } else if (config->definitions.count > 0) {
-        if (!adds_no_definitions(search->wanted, config, &unheard)) {
+        file.plan = model->entries.count > 0
+                        ? plan_file(config, model, &unheard)
+                        : NULL;
+        if (!is_export(file.plan) && !adds_nothing(search->wanted, file.plan)) {
             refuse(search, &file, 0, "has definitions");
         }
     } else if (config->broker.place.file || config->broker.next) {
@@ -490,7 +488,7 @@ static void check_directory(struct unread_search *search, const char *directory,
         }
         if (has_only_sections(&file->config)) {
             refuse_sections(search, file);
-        } else if (!search->wanted->entries_only) {
+        } else if (!adds_nothing(search->wanted, file->plan)) {
             refuse(search, file, 0, "has further bindings of the entries");
         }
     }
