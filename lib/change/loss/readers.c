@@ -46,14 +46,18 @@ static struct lq_array list_cut_edges(const struct lq_vhost_change *change)
         const struct lq_queue_node *const will =
             lq_graph_node(after, new_name ? new_name : name);
 
-        if (!will || !lq_managed_queue(change->plan, will->queue->name)) {
+        if (!will) {
             continue;
         }
         for (const struct lq_queue_edge *edge = before->nodes[i].out; edge;
              edge = edge->next_out) {
             const char *const target = edge->to->queue->name;
 
-            if (lq_graph_node(after, target) && !leads_to(will, target) &&
+            if (!lq_graph_node(after, target) || leads_to(will, target)) {
+                continue;
+            }
+            /* these search the plan, so only a cut edge is worth it */
+            if (lq_managed_queue(change->plan, will->queue->name) &&
                 !returns_to_files(change->plan, edge->from)) {
                 lq_array_add(&edges, &edge, change->arena);
             }

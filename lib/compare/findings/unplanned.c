@@ -400,7 +400,8 @@ bool lq_pattern_takes_over(const struct lq_topology *plan,
         if (!lq_str_equal(planned->destination, former->destination)) {
             continue;
         }
-        /* a queue that gets every key is a subscriber, and no successor */
+        /* while the former queue stays bound, a queue that gets every key is
+           only a further subscriber */
         if (lq_key_is_any(lq_topic_keys(pattern))) {
             return false;
         }
