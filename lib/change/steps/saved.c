@@ -104,7 +104,7 @@ static enum lq_status refuse(struct lq_json_check *check, size_t number,
     if (!lq_check_ok(check)) {
         return lq_check_status(check);
     }
-    if (are_namesakes(then, now)) {
+    if (now && are_namesakes(then, now)) {
         change = lq_format(arena, "is to %s, but that step%s", is,
                            change_text(then, now, arena));
     } else {

@@ -65,21 +65,19 @@ static const struct {
     const char *code;
     const char *verb;
     const char *object;
-    bool deletes;
 } kinds[LQ_STEP_KIND_COUNT] = {
     [LQ_STEP_DECLARE_EXCHANGE] = {"declare-exchange", "declare", "exchange"},
     [LQ_STEP_DECLARE_QUEUE] = {"declare-queue", "declare", "queue"},
     [LQ_STEP_BIND] = {"bind", "bind", "binding"},
-    [LQ_STEP_UNBIND] = {"unbind", "unbind", "binding", true},
+    [LQ_STEP_UNBIND] = {"unbind", "unbind", "binding"},
     [LQ_STEP_MOVE] = {"move", "move", "queue"},
     [LQ_STEP_DRAIN] = {"drain", "wait until", "queue"},
     [LQ_STEP_ATTACH] = {"attach", "wait for a consumer of", "queue"},
-    [LQ_STEP_DELETE_QUEUE] = {"delete-queue", "delete", "queue", true},
-    [LQ_STEP_DELETE_EXCHANGE] = {"delete-exchange", "delete", "exchange",
-                                 true},
+    [LQ_STEP_DELETE_QUEUE] = {"delete-queue", "delete", "queue"},
+    [LQ_STEP_DELETE_EXCHANGE] = {"delete-exchange", "delete", "exchange"},
     [LQ_STEP_SET_POLICY] = {"set-policy", "set", "policy"},
-    [LQ_STEP_DELETE_POLICY] = {"delete-policy", "delete", "policy", true},
-    [LQ_STEP_DELETE_RECORD] = {"delete-record", "delete", "record", true},
+    [LQ_STEP_DELETE_POLICY] = {"delete-policy", "delete", "policy"},
+    [LQ_STEP_DELETE_RECORD] = {"delete-record", "delete", "record"},
     [LQ_STEP_SET_RECORD] = {"set-record", "set", "record"}};
 
 const char *lq_step_code(enum lq_step_kind kind)
@@ -94,7 +92,9 @@ const char *lq_step_object(enum lq_step_kind kind)
 
 bool lq_step_deletes(enum lq_step_kind kind)
 {
-    return kinds[kind].deletes;
+    return kind == LQ_STEP_UNBIND || kind == LQ_STEP_DELETE_QUEUE ||
+           kind == LQ_STEP_DELETE_EXCHANGE || kind == LQ_STEP_DELETE_POLICY ||
+           kind == LQ_STEP_DELETE_RECORD;
 }
 
 const char *lq_step_text(const struct lq_step *step, struct lq_arena *arena)
