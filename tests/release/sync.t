@@ -59,7 +59,8 @@ for stored in "$releases"/*/synced; do
         # Later steps hold their options, but for one that speaks of the present moment.
         repeated=("${options[@]}")
         [[ $name == 2a377984 || $case == exchange ]] || repeated=()
-        if [[ $case == exchange ]]; then # its patterns would stop matching
+        # Its patterns would stop matching, which releases before 2.0 did not refuse.
+        if [[ $case == exchange && ${options[*]} != *--ignore* ]]; then
             run "$lilyq" sync --steps "$case/steps.json" "${repeated[@]}" "$case/new.json"
             like "$status $err" '^4 .*--ignore LQ044.*nothing was changed' \
                 'saved steps accept no error of lint'
