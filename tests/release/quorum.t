@@ -1,7 +1,7 @@
 #!/bin/bash
 #
-# Changes to quorum entries that a release began or reviewed without lilyq's policies (see
-# record-quorum) are finished with every message, and then get the policies.
+# Changes to quorum entries that a release began or reviewed (see record-quorum) are finished
+# with every message, and end with lilyq's policies, also if that release set none.
 
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 
@@ -13,7 +13,7 @@ ends_well() {
     is "$(queue_types | sed 's/lilyq\.[^ ]* //g')" \
         'orders.dlq.v2:quorum orders.retry.v2.1000ms:quorum orders:quorum' \
         'with three quorum queues and no other'
-    has "$(policy_names)" lilyq-at-least-once:orders "and with lilyq's policy"
+    has "$(policy_names)" "$policy" "and with lilyq's policy"
     for queue in orders orders.dlq.v2; do
         # From 4.0 on, a quorum queue delivers event 2 first, for its priority.
         like "$(events "$queue")" "^(1 2|2 1) 3 4 $1\$" "$queue has all events in order"
@@ -29,11 +29,13 @@ check_steps() {
     [[ $verb != prune ]] || options=(--expect 1)
     run "$lilyq" "$verb" "${options[@]}" --steps "$case/steps.json" "$case/new.ini"
     exits 0 "$case: the saved steps are taken"
-    is "$(policy_names)" '' 'without a policy that the review did not show'
-    run "$lilyq" diff "$case/new.ini"
-    like "$status $out" "^3 .*policy 'lilyq-at-least-once:orders'" 'diff then reports the missing policy'
-    run "$lilyq" apply "$case/new.ini"
-    exits 0 'which apply sets'
+    if [[ $name == 1.* ]]; then
+        is "$(policy_names)" '' 'without a policy that the review did not show'
+        run "$lilyq" diff "$case/new.ini"
+        like "$status $out" "^3 .*policy '$policy'" 'diff then reports the missing policy'
+        run "$lilyq" apply "$case/new.ini"
+        exits 0 'which apply sets'
+    fi
     ends_well '5 5'
 }
 
@@ -44,6 +46,9 @@ check_killed() {
 }
 
 for stored in "$releases"/*/quorum; do
+    name=${stored%/*} name=${name##*/}
+    policy=lilyq-at-least-once:orders
+    [[ $name != 2.0.0 ]] || policy=lilyq-at-least-once # its shared policy may stay
     diag "the files in ${stored#"$releases"/}"
     cd "$(mktemp -d -p "$tmp")" && cp -r "$stored"/* . || exit
     for case in */; do
