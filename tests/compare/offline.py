@@ -68,16 +68,19 @@ def earlier_entries(folder):
 
 
 def entries(seed, folder):
-    """A folder of data/plan, against its definitions with an object lost and one changed."""
+    """A folder of data/plan, against the release's definitions, also with some drift."""
     plan = json.loads((folder / "plan.json").read_text())
     names = [entry["name"] for entry in plan["logical_queues"]]
-    live = json.loads((folder / "definitions.json").read_text())
+    deployed = outcomes.run(outcomes.RELEASED, "plan -o definitions input.ini", folder,
+                            ENVIRONMENT).stdout
+    live = json.loads(deployed)
     live["bindings"].pop()
     live["queues"][0]["arguments"]["x-max-length"] = 7
     live["exchanges"][0]["durable"] = False
     live["queues"].append({**live["queues"][0], "name": f"{names[0]}.retry.v2.7ms"})
     directory = write_files(seed, live=live)
     shutil.copytree(folder, directory, dirs_exist_ok=True)
+    (directory / "definitions.json").write_text(deployed)
     (directory / "earlier.ini").write_text(earlier_entries(folder))
     last = shlex.quote(names[-1])
     return compare(directory, [
@@ -96,7 +99,7 @@ def entries(seed, folder):
 
 def sections(seed):
     """Every kind of section, against its saved plan, and against other types and keys."""
-    text = (DATA.parent / "release/1.3.0/sections.ini").read_text().replace("quorum", "classic")
+    text = (DATA.parent / "release/2.0.0/sections.ini").read_text().replace("quorum", "classic")
     directory = write_files(seed)
     (directory / "input.ini").write_text(text)
     (directory / "earlier.ini").write_text(

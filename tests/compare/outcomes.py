@@ -38,15 +38,21 @@ class Outcome:
 
 
 def run(program, command, directory, environment):
-    """Run a command, which is quoted as for a shell."""
+    """Run a command with the options that meant.ini adds for this program."""
     own = "released" if program == RELEASED else "added"
     command = " ".join([command, *(entry[own] for entry in MEANT.values()
                                    if own in entry and re.search(entry["command"], command))])
+    return run_as_written(program, command, directory, environment)
+
+
+def run_as_written(program, command, directory, environment):
+    """Run a command, which is quoted as for a shell."""
     done = subprocess.run(
         ["lilyq", *shlex.split(command)], executable=program, cwd=directory,
         env={**os.environ, **environment}, stdin=subprocess.DEVNULL, capture_output=True,
         encoding="utf-8", errors="backslashreplace", timeout=PATIENCE, check=False)
-    version = rf"(?<![\d.]){re.escape(VERSIONS[program])}(?!\.?\d)"
+    # Either version, since it may also be that of a format, as 2.1.0 is of SARIF.
+    version = rf"(?<![\d.])({'|'.join(map(re.escape, VERSIONS.values()))})(?!\.?\d)"
     return Outcome(done.returncode,
                    *(re.sub(version, "VERSION", text) for text in (done.stdout, done.stderr)))
 
