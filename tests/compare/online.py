@@ -14,6 +14,7 @@ from pathlib import Path
 from harness import edits, plans, records
 
 import outcomes
+import pipelines
 from copies import VHOST, Copies
 
 CLOSED = f"127.0.0.1:{os.environ['CLOSED_PORT']}"
@@ -323,4 +324,5 @@ if __name__ == "__main__":
          ("sync with the release's steps", sync_definitions, 3, "--owns-vhost",
           outcomes.RELEASED),
          ("sync of sections", sync_sections)],
+        [(f"pipeline {name}", pipelines.compare, jobs) for name, jobs in pipelines.JOBS.items()],
         jobs=5))
