@@ -47,8 +47,8 @@ check_killed() {
 
 for stored in "$releases"/*/quorum; do
     name=${stored%/*} name=${name##*/}
-    policy=lilyq-at-least-once:orders
-    [[ $name != 2.0.0 ]] || policy=lilyq-at-least-once # its shared policy may stay
+    policy='lilyq-at-least-once:orders'
+    [[ $name != 2.0.0 ]] || policy='lilyq-at-least-once' # its shared policy may stay
     diag "the files in ${stored#"$releases"/}"
     cd "$(mktemp -d -p "$tmp")" && cp -r "$stored"/* . || exit
     for case in */; do
