@@ -18,6 +18,7 @@ wrapped() {
     cat >wrapper <<END
 #!/bin/bash
 [[ \$1 != --version ]] || exec '$released' --version
+set -o pipefail
 arguments=("\$@")
 release() { '$released' "\${arguments[@]}"; }
 $2
@@ -28,8 +29,8 @@ END
 
 wrapped offline.t release
 exits 0 'the release is like itself'
-wrapped offline.t 'release; exit 3'
-like "$status $out" '^1 not ok.*status was 0 and is 3' 'another exit status fails'
+wrapped offline.t 'release; exit 4'
+like "$status $out" '^1 not ok.*status was [03] and is 4' 'another exit status fails'
 wrapped offline.t 'release | jq ".queues[1].durable = false"'
 like "$status $out" '^1 .*json \.queues\[1\]\.durable was true and is false' 'so does another value'
 wrapped offline.t 'release | jq "del(.summary)"'
@@ -39,7 +40,7 @@ like "$status $out" '^1 .*json \.bindings - ' 'and a lost item'
 ONLY='^plan -o dot' wrapped offline.t 'release | sed 1d'
 like "$status $out" '^1 .*stdout - ' 'and a lost line of another document'
 
-additions='release | jq ".added = 1"; echo remark >&2'
+additions='echo remark >&2; release | jq ".added = 1"'
 wrapped offline.t "$additions"
 exits 0 'a new member and a new message pass'
 EXACT=1 wrapped offline.t "$additions"
