@@ -82,7 +82,7 @@ while IFS= read -r -d '' command; do
     if [[ $command == *--dry-run* ]] && ! at_least 3.12; then
         PATH=$PWD/bin:$PATH run bash -c "$command" </dev/null
         exits 4 'this version cannot change the policy beside a consumer'
-        has "$err" 'or stop the consumers' 'and the refusal says what to do'
+        has "$err" '- stop the consumers' 'and the refusal says what to do'
         touch paused
         wait_until 'the consumer has left' has_no_consumer
     fi
