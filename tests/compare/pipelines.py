@@ -1,7 +1,8 @@
 """The documented pipelines of the last release run unchanged on the file of its `init`.
 
 They give the release's statuses and queues with this build alone, and with both programs in
-one virtual host. These are scenarios of online.py.
+one virtual host. The release does not know the policies of single entries, which sets the
+limits of the latter that lilyq-upgrading(7) states. These are scenarios of online.py.
 """
 
 import contextlib
@@ -45,17 +46,21 @@ EDITS = {
     "a further entry": ("[defaults]\n", f"{ENTRY}[defaults]\n"),
     "a further retry": ("retry_attempts = 3", "retry_attempts = 4"),
     "a further key": ("[defaults]\n", f"{SECTION}[defaults]\n"),
-    "a retention": ("[broker]\n", "[broker]\ndlq_retention = 14d\n"),
-    "a longer retention": ("= 14d", "= 30d"),
     "fewer retries": ("retry_attempts = 4", "retry_attempts = 2"),
     "another routing key": ("routing_key = mail", "routing_key = post"),
     "a greater bound": ("main_max_messages = 100000", "main_max_messages = 200000"),
     "a removed entry": (ENTRY.replace("= mail", "= post"), ""),
+}
+# These follow. The release cannot change a retention that this build has set.
+RETENTIONS = {
+    "a retention": ("[broker]\n", "[broker]\ndlq_retention = 14d\n"),
+    "a longer retention": ("= 14d", "= 30d"),
     "no retention": ("dlq_retention = 30d\n", ""),
 }
 # Whether this build runs a job. Each deployment is repeated, by the other program if both run.
 TURNS = {
     "this build alone": lambda *_: True,
+    "this build after the release's first deployment": lambda number, *_: number > 0,
     "deployments in turn, the release first": lambda number, _, again: (number + again) % 2,
     "deployments in turn, this build first": lambda number, _, again: (number + again + 1) % 2,
     "jobs in turn, the release first": lambda _, job, again: (job + again) % 2,
@@ -126,20 +131,23 @@ def versions(directory):
     directory.mkdir()
     text = outcomes.run_as_written(outcomes.RELEASED, "init", directory, {}).stdout
     files = {"the first deployment": text}
-    for name, (former, new) in EDITS.items():
+    for name, (former, new) in {**EDITS, **RETENTIONS}.items():
         assert former in text, f"{name}: the file lacks {former!r}"
         files[name] = text = text.replace(former, new, 1)
     return files
 
 
-def history(jobs, is_new):
-    """Return what the pipeline does for each version of the file."""
+def history(jobs, turns):
+    """Return what the pipeline does for each version of the file. No `turns`: the release's."""
+    is_new = TURNS[turns] if turns else lambda *_: False
     deployments = {}
     with contextlib.ExitStack() as stack:
         site = Site(stack)
         folder = site.directory / ("topology" if " topology" in jobs[0][0] else "")
         folder.mkdir(exist_ok=True)
         for number, (name, text) in enumerate(versions(site.directory / "shop").items()):
+            if name in RETENTIONS and turns.startswith("jobs"):
+                break
             (folder / "lilyq.ini").write_text(text)
             deployments[name] = site.deploy(jobs, number, is_new)
             if number == 0:
@@ -148,12 +156,22 @@ def history(jobs, is_new):
     return deployments
 
 
-def differences(old, new):
+def needs_shared_policies(command):
+    """Whether the release runs a command that compares or sets the policies."""
+    return (command.endswith(f"by {outcomes.VERSIONS[outcomes.RELEASED]}")
+            and not re.search(r": plan |--no-policies", command))
+
+
+def differences(old, new, is_limited):
+    """With `is_limited`, the release may report drift in the policies, or refuse its run."""
     found = []
     for (_, former), (command, outcome) in zip(old.runs, new.runs):
-        if outcome.status != former.status:
+        is_stated = is_limited and needs_shared_policies(command) and outcome.status in (3, 4)
+        if outcome.status != former.status and not is_stated:
             found += [f"{command}: status was {former.status} and is {outcome.status}",
                       *outcome.stderr.splitlines()[-4:]]
+    if is_limited:
+        return found
     for label, *effects in zip(("first run:", "second run:"), old.effects, new.effects):
         found += outcomes.changed_lines(label, *effects)
     return found + [f"the second run deletes policy '{name}'"
@@ -165,9 +183,10 @@ def compare(_, jobs):
     if not any(outcomes.is_chosen(line.split(": ")[1]) for job in jobs for line in job):
         return
     with ThreadPoolExecutor(2) as pool:
-        released, *others = pool.map(lambda is_new: history(jobs, is_new),
-                                     [lambda *_: False, *TURNS.values()])
+        released, *others = pool.map(lambda turns: history(jobs, turns), ["", *TURNS])
     for turns, deployments in zip(TURNS, others):
-        for name, old in released.items():
+        for name, new in deployments.items():
+            old = released[name]
+            is_limited = turns.startswith("jobs") or ("in turn" in turns and name in RETENTIONS)
             statuses = " ".join(str(outcome.status) for _, outcome in old.runs)
-            yield f"{turns}, {name}", statuses, differences(old, deployments[name])
+            yield f"{turns}, {name}", statuses, differences(old, new, is_limited)
