@@ -174,8 +174,9 @@ def differences(old, new, is_limited):
         return found
     for label, *effects in zip(("first run:", "second run:"), old.effects, new.effects):
         found += outcomes.changed_lines(label, *effects)
+    # A shared policy, which has no ':', may go once the entries' own give the same settings.
     return found + [f"the second run deletes policy '{name}'"
-                    for name in sorted(new.deleted - old.deleted)]
+                    for name in sorted(new.deleted - old.deleted) if ":" in name]
 
 
 def compare(_, jobs):
