@@ -90,6 +90,11 @@ def their_record(test):
     test.vhost.channel.queue_bind("audit", "shop", "jobs")
 
 
+def their_operator_limit(test):
+    broker.api("PUT", f"operator-policies/{test.vhost.name}/theirs", {
+        "pattern": "^jobs$", "definition": {"max-length": 4}, "apply-to": "queues"})
+
+
 def their_quorum_policy(test):
     broker.api("PUT", f"policies/{test.vhost.name}/theirs", {
         "pattern": ".*", "definition": {"message-ttl": 3600000}, "apply-to": "quorum_queues"})
@@ -133,6 +138,9 @@ NEW = {
         their_policy(**{"max-length": 4}), None, {**retrying(), "queues": [
             queue("jobs", overflow="reject-publish", **{name: 5000000}),
             retrying()["queues"][1]]}, "LQ001") for name in ("max_length", "max_length_bytes")},
+    "a policy with a limit under a host's lower limit": (
+        their_operator_limit, None, retrying(policies=[
+            policy("bounds", "^jobs$", max_length=5000, overflow="reject-publish")]), "LQ001"),
     "a policy that expires another owner's messages": (
         their_entry, None, definitions(queue("jobs"), policies=[
             policy("stale", "^(jobs|ledger.dlq)", message_ttl=3600000)]), "LQ040"),
@@ -282,7 +290,7 @@ def their_bounded_subscriber(test):
 THEIR_LIMITS = {
     "policy": (their_policy(**{"max-length": 8000000, "overflow": "reject-publish"}), retrying()),
     "queue": (their_bounded_subscriber, definitions(
-        queue("timer", message_ttl=1000, dead_letter_exchange="shop",
+        queue("stats.delay", message_ttl=1000, dead_letter_exchange="shop",
               dead_letter_routing_key="due"))),
 }
 
@@ -291,7 +299,8 @@ def a_limit_from_outside_the_files_stops_nothing(test, name):
     setup, files = THEIR_LIMITS[name]
     setup(test)
     team = Team(test)
-    team.run("apply", write(team, files))
+    result = team.run("apply", write(team, files))
+    assert re.search("warning: LQ001 .*outside your files", result.stderr), result
     assert files["queues"][0]["name"] in test.vhost.topology().queues
 
 

@@ -293,14 +293,11 @@ struct shadow {
 static bool is_defined(const struct shadow *shadow,
                        const struct lq_live_policy *policy, bool by_operator)
 {
-    const struct lq_topology *const plan = shadow->plan;
-
     if (!policy) {
         return false;
     }
     if (by_operator) {
-        return lq_policy_among(plan->operator_policies,
-                               plan->operator_policy_count, policy->name);
+        return lq_planned_policy(shadow->plan, policy->name, true);
     }
     return lq_map_get(&shadow->defined_names, policy->name);
 }

@@ -149,11 +149,15 @@ static void report(struct lq_introduced *found,
     const char *const code = lq_lint_rule(finding->code)->code;
     const char *const label = lq_lint_label(finding, arena);
 
-    if (is_known) {
-        if (!found->only_deletes && ++found->known_count <= SHOWN_MAX) {
-            lq_warning(found->diags, &finding->place,
-                       "%s %s%s; the broker has this error already", code,
-                       label, finding->text);
+    if (is_known && found->only_deletes) {
+        return;
+    }
+    if (is_known || finding->identity.is_outside_files) {
+        if (++found->known_count <= SHOWN_MAX) {
+            lq_warning(found->diags, &finding->place, "%s %s%s; %s", code,
+                       label, finding->text,
+                       is_known ? "the broker has this error already"
+                                : "the cause is outside your files");
         }
         return;
     }
@@ -279,9 +283,9 @@ bool lq_introduced_refuse(const struct lq_introduced *found)
     const char *values = "";
 
     if (found->known_count > SHOWN_MAX) {
-        lq_warning(
-            found->diags, NULL, "the broker has %s of lint already",
-            lq_counted(arena, found->known_count - SHOWN_MAX, "further error"));
+        lq_warning(found->diags, NULL, "not shown: %s of lint",
+                   lq_counted(arena, found->known_count - SHOWN_MAX,
+                              "further warning"));
     }
     if (found->count == 0) {
         return false;

@@ -1,7 +1,8 @@
 /*
  * The errors of lint that a run would introduce. These are the errors after the
  * run, less those before it. An error that the broker has already is only a
- * warning, so that a running deployment goes on. No I/O.
+ * warning, so that a running deployment goes on; so is one that the files
+ * cannot remove. No I/O.
  */
 #ifndef LQ_LINT_INTRODUCED_H
 #define LQ_LINT_INTRODUCED_H
@@ -20,7 +21,7 @@ struct lq_introduced {
     /* The run declares nothing, so what the broker lacks has no error. */
     bool only_deletes;
     size_t count;        /* of the errors that the run would introduce */
-    size_t known_count;  /* of those that the broker has */
+    size_t known_count;  /* of those that only give a warning */
     struct lq_few names; /* "LQ003:QUEUE" for each of the former, for a shell */
     bool has_code[LQ_LINT_CODE_COUNT]; /* of the former */
     const char *advice;                /* that was printed last; or NULL */

@@ -199,6 +199,9 @@ struct lq_lint_identity {
     /* The policy that causes it, if forgetting that ends it and leaves no
        drift. It tells no findings apart. */
     const struct lq_live_policy *forgettable;
+    /* The files cannot remove the cause, so a run only warns of the error. It
+       tells no findings apart either. */
+    bool is_outside_files;
 };
 
 /* One thing that a rule found. */

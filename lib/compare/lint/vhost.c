@@ -316,20 +316,6 @@ void lq_vhost_report_at(struct lq_vhost_lint *lint,
             .text = lq_shown(lint->graph->arena, text)});
 }
 
-const struct lq_policy *
-lq_vhost_planned_policy(const struct lq_vhost_lint *lint,
-                        const struct lq_setting *setting)
-{
-    const struct lq_topology *const plan = lint->input;
-    const char *const name = setting->policy->name;
-
-    if (setting->source == LQ_SET_BY_OPERATOR_POLICY) {
-        return lq_policy_among(plan->operator_policies,
-                               plan->operator_policy_count, name);
-    }
-    return lq_policy_among(plan->policies, plan->policy_count, name);
-}
-
 const struct lq_exchange *lq_vhost_planned_exchange(struct lq_vhost_lint *lint,
                                                     const char *name)
 {

@@ -125,14 +125,6 @@ lq_vhost_severity_without(struct lq_vhost_lint *lint,
                           const struct lq_queue_node *node,
                           const struct lq_live_policy *policy);
 
-/*
- * The policy or operator policy that gives a setting, as the files have it; or
- * NULL. The lint must have `input`, and the setting a `policy`.
- */
-const struct lq_policy *
-lq_vhost_planned_policy(const struct lq_vhost_lint *lint,
-                        const struct lq_setting *setting);
-
 /* "x-expires = 5", or "expires = 5 in policy 'p'"; "" if it is not set. */
 const char *lq_vhost_setting(const struct lq_vhost_lint *lint,
                              const struct lq_queue_node *node,

@@ -35,7 +35,8 @@ static void check_limit(struct lq_vhost_lint *lint,
         return;
     }
     const struct lq_policy *const policy =
-        lq_vhost_planned_policy(lint, &setting);
+        lq_planned_policy(lint->input, setting.policy->name,
+                          setting.source == LQ_SET_BY_OPERATOR_POLICY);
     const bool is_shared = lq_owner_lists(lint->graph->live, owner,
                                           LQ_LINE_POLICY, setting.policy->name);
 

@@ -3,6 +3,7 @@
 
 #include "compare/lint/run.h"
 #include "core/base/text.h"
+#include "core/model/arguments.h"
 #include "core/model/removal.h"
 
 #include <inttypes.h>
@@ -513,38 +514,50 @@ static void check_dlq(struct lq_vhost_lint *lint,
               : "");
 }
 
-/* Whether a table has a limit that a queue can reach. */
-static bool has_limit(const struct lq_live_arguments *table, const char *key)
+/* Whether arguments, or a policy's keys, have a limit that can be reached. */
+static bool has_limit(const struct lq_live_arguments *table)
 {
-    const struct lq_live_argument *const limit = lq_live_argument(table, key);
+    for (size_t i = 0; i < table->count; ++i) {
+        const struct lq_live_argument *const item = &table->items[i];
 
-    return limit && is_reachable(limit->number);
+        if (lq_is_listed("x-max-length, x-max-length-bytes, max-length, "
+                         "max-length-bytes",
+                         item->key) &&
+            is_reachable(item->number)) {
+            return true;
+        }
+    }
+    return false;
 }
 
-/* Whether all limits of a queue are known to come from outside the files. */
+/* Whether a policy, which may be NULL, has a limit and is in the files. */
+static bool has_planned_limit(const struct lq_vhost_lint *lint,
+                              const struct lq_live_policy *policy,
+                              bool of_operator)
+{
+    return policy && has_limit(&policy->definition) &&
+           lq_planned_policy(lint->input, policy->name, of_operator);
+}
+
+/*
+ * Whether all limits of a queue are known to come from outside the files. A
+ * limit of the files counts also where a lower one overrides it.
+ */
 static bool is_limited_by_others(const struct lq_vhost_lint *lint,
                                  const struct lq_queue_node *node)
 {
+    const struct lq_in_force *const in_force = &node->facts.in_force;
+
     /* a limit that the files take over from the broker is no new error */
     if (!lint->input || lint->is_before_run) {
         return false;
     }
-    const bool is_planned = lint->planned[node - lint->graph->nodes];
-
-    for (size_t i = 0; i < LQ_COUNT_OF(length_limits); ++i) {
-        const struct lq_setting setting =
-            lq_setting_of(&node->facts, length_limits[i]);
-
-        if (is_planned &&
-            has_limit(&node->queue->arguments, length_limits[i])) {
-            return false;
-        }
-        if (setting.policy && is_reachable(setting.number) &&
-            lq_vhost_planned_policy(lint, &setting)) {
-            return false;
-        }
+    if (lint->planned[node - lint->graph->nodes] &&
+        has_limit(&node->queue->arguments)) {
+        return false;
     }
-    return true;
+    return !has_planned_limit(lint, in_force->policy.policy, false) &&
+           !has_planned_limit(lint, in_force->operator_policy.policy, true);
 }
 
 /* `limit` is the argument at which `target` refuses the dead letters. */
@@ -561,16 +574,15 @@ static void report_full_target(struct lq_vhost_lint *lint,
     if (node->purpose != LQ_PURPOSE_WAITING) {
         lq_vhost_report(lint, node, LQ_LINT_LOSS_FULL_DLQ,
                         "a message that expires %s", loss);
-    } else if (is_limited_by_others(lint, target)) {
-        lq_vhost_report_as(lint, node, LQ_LINT_LOSS_FULL_MAIN,
-                           LILYQ_SEVERITY_WARNING,
-                           "a message whose delay ends %s", loss);
-    } else {
-        lq_vhost_report_cause(
-            lint, node, LQ_LINT_LOSS_FULL_MAIN,
-            (struct lq_lint_identity){.queue = name, .cause = ""},
-            "a message whose delay ends %s", loss);
+        return;
     }
+    const struct lq_lint_identity identity = {
+        .queue = name,
+        .cause = "",
+        .is_outside_files = is_limited_by_others(lint, target)};
+
+    lq_vhost_report_cause(lint, node, LQ_LINT_LOSS_FULL_MAIN, identity,
+                          "a message whose delay ends %s", loss);
 }
 
 static void check_full_target(struct lq_vhost_lint *lint,

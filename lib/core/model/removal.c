@@ -51,9 +51,8 @@ bool lq_may_forget(const struct lq_topology *plan, const char *name)
             return false;
         }
     }
-    return !lq_policy_among(plan->policies, plan->policy_count, name) &&
-           !lq_policy_among(plan->operator_policies,
-                            plan->operator_policy_count, name) &&
+    return !lq_planned_policy(plan, name, false) &&
+           !lq_planned_policy(plan, name, true) &&
            !lq_removal_of(plan, LQ_RETIRE, plan->vhost, name);
 }
 

@@ -74,9 +74,14 @@ int lq_compare_names(const void *left, const void *right)
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
-const struct lq_policy *lq_policy_among(const struct lq_policy *policies,
-                                        size_t count, const char *name)
+const struct lq_policy *lq_planned_policy(const struct lq_topology *plan,
+                                          const char *name, bool of_operator)
 {
+    const struct lq_policy *const policies =
+        of_operator ? plan->operator_policies : plan->policies;
+    const size_t count =
+        of_operator ? plan->operator_policy_count : plan->policy_count;
+
     for (size_t i = 0; i < count; ++i) {
         if (lq_str_equal(policies[i].name, name)) {
             return &policies[i];

@@ -305,9 +305,9 @@ bool lq_queue_is_quorum(const struct lq_queue *queue);
  */
 int lq_compare_names(const void *left, const void *right);
 
-/* Returns the policy of that name, or NULL. */
-const struct lq_policy *lq_policy_among(const struct lq_policy *policies,
-                                        size_t count, const char *name);
+/* Returns a plan's policy, or operator policy, of that name; or NULL. */
+const struct lq_policy *lq_planned_policy(const struct lq_topology *plan,
+                                          const char *name, bool of_operator);
 
 /* Returns the argument with that key, or NULL. */
 const struct lq_argument *lq_argument_find(const struct lq_argument *arguments,

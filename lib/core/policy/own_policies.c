@@ -147,7 +147,7 @@ static bool was_defined(const struct lq_policy_planner *planner,
             !lq_str_equal_or_null(at->vhost, planner->live->vhost)) {
             continue;
         }
-        if (lq_policy_among(at->policies, at->policy_count, name)) {
+        if (lq_planned_policy(at, name, false)) {
             return true;
         }
     }

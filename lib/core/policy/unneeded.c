@@ -102,7 +102,7 @@ static struct lq_map find_needed(const struct lq_topology *plan,
 bool lq_may_end_own_policy(const struct lq_topology *files,
                            const struct lq_live *live, const char *name)
 {
-    if (lq_policy_among(files->policies, files->policy_count, name)) {
+    if (lq_planned_policy(files, name, false)) {
         return false;
     }
     return !lq_removal_of(files, LQ_FORGET, live->vhost, name) &&
