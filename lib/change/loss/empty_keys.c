@@ -5,17 +5,6 @@
 #include "core/routing/router.h"
 #include "core/state/planned.h"
 
-/* Whether an exchange is there, and routes as one of the listed `types`. */
-static bool routes_as(const struct lq_live *live, const char *exchange,
-                      const char *types)
-{
-    const struct lq_live_exchange *const found =
-        lq_live_exchange(live, exchange);
-    const char *const type = found ? lq_routing_type(found) : NULL;
-
-    return type && lq_is_listed(types, type);
-}
-
 /* The set of lq_binding_ends_id() of the bindings with a key, or without. */
 static struct lq_map ends_of(const struct lq_live *live, bool with_key,
                              struct lq_arena *arena)
@@ -48,8 +37,8 @@ bool lq_refuse_empty_keys(const struct lq_topology *plan,
         const struct lq_binding *const at = &plan->bindings[i];
 
         if (*at->routing_key ||
-            !routes_as(before, at->source, "fanout, headers") ||
-            !routes_as(after, at->source, "direct, topic")) {
+            !lq_routes_as(before, at->source, "fanout, headers") ||
+            !lq_routes_as(after, at->source, "direct, topic")) {
             continue;
         }
         if (!has_key.arena) {
@@ -68,7 +57,7 @@ bool lq_refuse_empty_keys(const struct lq_topology *plan,
                      "new type",
                      lq_binding_subject(at, arena));
             lq_way_out(diags, "write %s",
-                       routes_as(after, at->source, "topic")
+                       lq_routes_as(after, at->source, "topic")
                            ? "the key '#' for all messages"
                            : "each key that publishers use");
             lq_way_out(diags, "if publishers send no key, first delete that "

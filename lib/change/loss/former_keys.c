@@ -7,7 +7,6 @@
 #include "core/routing/worker.h"
 #include "core/state/planned.h"
 #include "core/state/rekeyed.h"
-#include "messages/dlq/routing.h"
 #include "messages/format/letter.h"
 
 #include <string.h>
@@ -19,18 +18,6 @@ struct key_search {
     struct lq_array added;   /* const struct lq_live_binding *: the new ones */
     struct lq_former_keys keys;
 };
-
-/* Whether an exchange, which may be predeclared, has one of the `types`. */
-static bool routes_as(const struct lq_live *live, const char *name,
-                      const char *types)
-{
-    const struct lq_live_exchange *const exchange =
-        lq_live_exchange(live, name);
-    const char *const type =
-        exchange ? lq_routing_type(exchange) : lq_predeclared_type(name);
-
-    return type && lq_is_listed(types, type);
-}
 
 /* The names of the queues that a binding brings messages to. */
 static struct lq_array list_queues(const struct lq_queue_graph *graph,
@@ -350,7 +337,8 @@ struct lq_former_keys lq_former_keys_find(const struct lq_vhost_change *change,
         }
         /* an exchange of a plugin may share its messages out, or send its
            history to a new binding */
-        if (routes_as(before, at->source, "direct, fanout, headers, topic")) {
+        if (lq_routes_as(before, at->source,
+                         "direct, fanout, headers, topic")) {
             add_binding(&search, at);
         } else if (!lq_live_is_source(after, at->source)) {
             search.keys.unchecked = at;
@@ -436,7 +424,7 @@ static bool will_reach(const struct lq_queue_graph *after,
     for (const struct lq_live_binding *at =
              lq_live_bindings_to(after->live, queue);
          at; at = at->next) {
-        if (routes_as(after->live, at->source, "headers") &&
+        if (lq_routes_as(after->live, at->source, "headers") &&
             route_has_passed(after, at->source) &&
             matches_headers(at, routed->message)) {
             return true;

@@ -7,7 +7,6 @@
 #include "core/base/hooks.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
-#include "messages/dlq/routing.h"
 
 #include <unistd.h>
 

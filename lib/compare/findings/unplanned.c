@@ -444,17 +444,13 @@ struct lq_array lq_routes_taking(const struct lq_new_routes *routes,
     struct lq_arena *const arena = routes->live->arena;
     const struct lq_binding *const same =
         lq_map_get(&routes->by_id, lq_route_id(*former, NULL, arena));
-    const struct lq_live_exchange *const source =
-        lq_live_exchange(routes->live, former->source);
-    const char *const type =
-        source ? lq_routing_type(source) : lq_predeclared_type(former->source);
-    const bool is_topic = lq_str_equal_or_null(type, "topic");
+    const bool is_topic = lq_routes_as(routes->live, former->source, "topic");
     struct lq_array taking = {.item_size = sizeof(void *)};
 
     if (same && !(is_topic && has_keys(routes->live, same, former))) {
         lq_array_add(&taking, &same, arena);
     }
-    if (!is_topic && !lq_str_equal_or_null(type, "fanout")) {
+    if (!is_topic && !lq_routes_as(routes->live, former->source, "fanout")) {
         return taking;
     }
     if (!is_topic && keeps_keys(routes->plan, former, NULL)) {

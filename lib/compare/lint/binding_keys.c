@@ -79,16 +79,12 @@ const char *lq_key_misfit(struct lq_key_judge *judge, const char *exchange,
     if (!strpbrk(key, "*#")) {
         return NULL;
     }
-    const struct lq_live_exchange *const source =
-        lq_live_exchange(judge->live, exchange);
-    const char *const type =
-        source ? lq_routing_type(source) : lq_predeclared_type(exchange);
     const char *why = NULL;
 
-    if (lq_str_equal_or_null(type, "direct") && lq_has_wildcard(key)) {
+    if (lq_routes_as(judge->live, exchange, "direct") && lq_has_wildcard(key)) {
         why = "is direct, and has no wildcards; write exact keys, or bind to a "
               "topic exchange";
-    } else if (lq_str_equal_or_null(type, "topic") &&
+    } else if (lq_routes_as(judge->live, exchange, "topic") &&
                has_wildcard_in_word(key)) {
         why = "takes '*' and '#' as wildcards only if they are a whole word; "
               "write '*' for one word and '#' for any number, between dots";

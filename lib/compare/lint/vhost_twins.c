@@ -21,10 +21,8 @@ static void check_binding(struct lq_vhost_lint *lint,
                           const struct lq_live_binding *binding)
 {
     const struct lq_queue_graph *const graph = lint->graph;
-    const struct lq_live_exchange *const source =
-        lq_live_exchange(graph->live, binding->source);
     const bool is_by_headers =
-        source && lq_str_equal_or_null(lq_routing_type(source), "headers");
+        lq_routes_as(graph->live, binding->source, "headers");
     const struct lq_routing routing =
         lq_router_route(graph->router, binding->source,
                         lq_binding_keys(graph->router, binding));

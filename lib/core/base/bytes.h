@@ -1,6 +1,8 @@
 #ifndef LQ_BASE_BYTES_H
 #define LQ_BASE_BYTES_H
 
+#include "core/base/quantity.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -49,6 +51,22 @@ static inline bool lq_bytes_among(struct lq_bytes bytes,
         ++texts;
     }
     return *texts != NULL;
+}
+
+/* An AMQP short string, terminated. */
+struct lq_short_text {
+    char text[UINT8_MAX + 1];
+};
+
+/* Longer input is cut. */
+static inline struct lq_short_text lq_short_text_of(struct lq_bytes bytes)
+{
+    struct lq_short_text out = {""};
+
+    if (bytes.length > 0) {
+        memcpy(out.text, bytes.at, lq_min_size(bytes.length, UINT8_MAX));
+    }
+    return out;
 }
 
 #endif

@@ -81,6 +81,17 @@ const char *lq_routing_type(const struct lq_live_exchange *exchange)
     return exchange->type;
 }
 
+bool lq_routes_as(const struct lq_live *live, const char *name,
+                  const char *types)
+{
+    const struct lq_live_exchange *const exchange =
+        lq_live_exchange(live, name);
+    const char *const type =
+        exchange ? lq_routing_type(exchange) : lq_predeclared_type(name);
+
+    return type && lq_is_listed(types, type);
+}
+
 static enum exchange_type type_of(const struct lq_live_exchange *exchange)
 {
     static const struct {

@@ -52,6 +52,13 @@ const char *lq_router_passed(const struct lq_router *router, size_t index);
 /* An exchange's type; for a delayed exchange, the one by which it routes. */
 const char *lq_routing_type(const struct lq_live_exchange *exchange);
 
+/*
+ * Whether the exchange of that name routes as one of the `types`, such as
+ * "direct, topic". `live` need not list a predeclared exchange.
+ */
+bool lq_routes_as(const struct lq_live *live, const char *name,
+                  const char *types);
+
 /* Whether an exchange, which may be NULL, routes a message by one binding. */
 bool lq_exchange_picks_one(const struct lq_live_exchange *exchange);
 

@@ -1,22 +1,11 @@
 #include "messages/dlq/routing.h"
 
-#include "core/base/quantity.h"
 #include "core/base/text.h"
 #include "core/model/names.h"
 
 #include <string.h>
 
 #define PATH_QUEUES_MAX 32 /* that a search for a dead-letter path visits */
-
-struct lq_short_text lq_short_text_of(struct lq_bytes bytes)
-{
-    struct lq_short_text out = {""};
-
-    if (bytes.length > 0) {
-        memcpy(out.text, bytes.at, lq_min_size(bytes.length, UINT8_MAX));
-    }
-    return out;
-}
 
 static bool reaches_only(const struct lq_queue_graph *graph,
                          const struct lq_message *message, const char *queue)

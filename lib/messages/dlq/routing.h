@@ -43,12 +43,4 @@ void lq_routing_read(const struct lq_queue_graph *graph,
 const struct lq_queue_node *lq_routing_guess(const struct lq_queue_graph *graph,
                                              const char *dlq);
 
-/* An AMQP short string, terminated. */
-struct lq_short_text {
-    char text[UINT8_MAX + 1];
-};
-
-/* Longer input is cut. */
-struct lq_short_text lq_short_text_of(struct lq_bytes bytes);
-
 #endif
