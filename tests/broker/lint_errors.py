@@ -304,6 +304,15 @@ def a_limit_from_outside_the_files_stops_nothing(test, name):
     assert files["queues"][0]["name"] in test.vhost.topology().queues
 
 
+def a_limit_of_the_files_counts_in_a_tie(test, name):
+    """The name of the other policy decides which winner lint tries first."""
+    broker.api("PUT", f"policies/{test.vhost.name}/{name}", {
+        "pattern": "^jobs$", "definition": {"max-length": 8000000, "overflow": "reject-publish"}})
+    team = Team(test)
+    bounds = policy("bounds", "^jobs$", max_length=5000, overflow="reject-publish")
+    refusal(team, ["apply", write(team, retrying(policies=[{**bounds, "priority": 0}]))], "LQ001")
+
+
 def a_comment_lets_a_plain_queue_get_the_retries(test):
     their_record(test)
     Team(test, text="# lilyq:ignore LQ036 an audit\n" + jobs()).run("sync", "--yes")
@@ -530,6 +539,7 @@ CASES = [
     (a_subscriber_deploys_once_the_other_team_has_its_own_exchange,),
     *((a_dead_letter_exchange_of_the_broker_is_no_error, command) for command in ("apply", "sync")),
     *((a_limit_from_outside_the_files_stops_nothing, name) for name in THEIR_LIMITS),
+    *((a_limit_of_the_files_counts_in_a_tie, name) for name in ("host", "theirs")),
     (a_comment_lets_a_plain_queue_get_the_retries,),
     *((a_member_of_the_file_accepts, command) for command in ("apply", "sync")),
     *((a_listed_queue_is_restored, kind) for kind in RESTORED),

@@ -176,9 +176,9 @@ static bool note_winners(struct tie_search *search, uint64_t order)
 
 /* A finding, as all orders have it. */
 struct merged_finding {
-    enum lilyq_severity worst;
-    size_t first;    /* the first report with that severity */
-    uint64_t orders; /* that have that severity */
+    unsigned worst;  /* the highest rank_of() */
+    size_t first;    /* the first report with that rank */
+    uint64_t orders; /* that have that rank */
     enum lq_lint_code code;
     unsigned line;
     struct merged_finding *next; /* under the same key of the map */
@@ -254,6 +254,12 @@ static void add_condition(const struct tie_search *search, uint64_t orders,
                   finding->advice);
 }
 
+/* The higher, the worse: by severity, and then if the files are the cause. */
+static unsigned rank_of(const struct lq_lint_finding *finding)
+{
+    return 2 * finding->severity + !finding->identity.is_outside_files;
+}
+
 /* Lists the struct merged_finding * of each finding of each report, in turn. */
 static struct lq_array find_worst(const struct tie_search *search)
 {
@@ -268,12 +274,12 @@ static struct lq_array find_worst(const struct tie_search *search)
             struct merged_finding *const merged = merged_of(&all, at);
 
             lq_array_add(&list, &merged, search->arena);
-            if (merged && (!merged->orders || at->severity > merged->worst)) {
-                merged->worst = at->severity;
+            if (merged && (!merged->orders || rank_of(at) > merged->worst)) {
+                merged->worst = rank_of(at);
                 merged->first = order;
                 merged->orders = 0;
             }
-            if (merged && at->severity == merged->worst) {
+            if (merged && rank_of(at) == merged->worst) {
                 merged->orders |= UINT64_C(1) << order;
             }
         }
