@@ -211,6 +211,8 @@ w61,w61 published("topic"; {routing_key: "job.*"}; {routing_key: "job.*"})
 w61,w61 published("fanout"; {}; {})
 w61,w61 published("headers"; {arguments: {delay: 5}}; {arguments: {delay: 5}})
 - published("headers"; {arguments: {delay: 5}}; {arguments: {delay: 60}})
+w61,w61 published("headers"; {arguments: {delay: 5}}; {arguments: {delay: 5}}) | del(.exchanges[-1]) | .bindings[-2, -1].source = "amq.match"
+- published("headers"; {arguments: {delay: 5}}; {arguments: {delay: 60}}) | del(.exchanges[-1]) | .bindings[-2, -1].source = "amq.headers"
 - twin("longer") | .exchanges[1].type = "topic"
 # LQ074: published messages.
 n74 del(.bindings[0])
