@@ -280,7 +280,7 @@ struct shadow {
                                    those with a dead-letter exchange; empty if
                                    no policy has that key */
     struct lq_map defined_names;
-    struct lq_map forgettable; /* bool by policy: see can_be_forgotten() */
+    struct lq_map names_in_use; /* for lq_may_forget() */
     /* The keys that the last policies have, a bit each: see keys_of(). */
     const struct lq_live_policy *last[2];
     unsigned last_keys;
@@ -307,22 +307,6 @@ static bool is_forgotten(const struct shadow *shadow,
 {
     return lq_removal_of(shadow->plan, LQ_FORGET, shadow->differ.live->vhost,
                          policy->name);
-}
-
-/* Remembers lq_may_forget(), since one policy may shadow every queue. */
-static bool can_be_forgotten(struct shadow *shadow, const char *name)
-{
-    const bool *const known = lq_map_get(&shadow->forgettable, name);
-
-    if (known) {
-        return *known;
-    }
-    const bool answer = lq_may_forget(lq_whole(shadow->plan), name);
-
-    shadow->forgettable.arena = shadow->differ.arena;
-    lq_map_keep(&shadow->forgettable, name,
-                lq_clone(shadow->differ.arena, &answer, sizeof(answer)));
-    return answer;
 }
 
 /* Whether there is a policy, and this was not yet said of it. */
@@ -464,7 +448,8 @@ static void accept_if_forgotten(struct shadow *shadow,
                                         ? lq_shadow_effect(finding)
                                         : "",
                                     "; ", lq_finding_advice(finding));
-    } else if (can_be_forgotten(shadow, finding->policy->name)) {
+    } else if (lq_may_forget(lq_whole(shadow->plan), finding->policy->name,
+                             &shadow->names_in_use)) {
         finding->is_forgettable = true;
         finding->advice = lq_format(
             arena, "%s; to accept somebody else's policy, add its name to %s",
@@ -981,13 +966,15 @@ enum lq_status lq_diff_shadowed(const struct lq_topology *plan,
                                 struct lq_arena *arena, struct lq_diff *diff)
 {
     struct shadow shadow = {
-        .differ = {.live = live, .arena = arena, .diff = diff}, .plan = plan};
+        .differ = {.live = live, .arena = arena, .diff = diff},
+        .plan = plan,
+        .said.arena = arena,
+        .names_in_use.arena = arena};
     const struct lq_live defined = lq_live_as_defined(live, plan, arena);
     const struct lq_live meant = lq_live_as_defined(live, plan, arena);
     struct lq_live_policy *const *const copies = meant.policies.items;
     bool sets_route = false;
 
-    lq_map_init(&shadow.said, arena);
     if (manages_entries(plan) || plan->policy_count > 0) {
         add_unseen(&shadow.differ,
                    manages_entries(plan) || plan->operator_policy_count > 0);
@@ -1051,7 +1038,8 @@ void lq_diff_overridden(const struct lq_topology *entries,
         .policies = *policies,
         .only_removals = only_removals,
         .is_in_files = true,
-        .said.arena = arena};
+        .said.arena = arena,
+        .names_in_use.arena = arena};
 
     for (size_t i = 0; i < entries->exchange_count && !arena->failed; ++i) {
         check_exchange(&shadow, &entries->exchanges[i]);

@@ -193,13 +193,14 @@ static void report(struct lq_introduced *found,
  */
 static bool note_forgettable(struct lq_introduced *found,
                              const struct lq_vhost *vhost,
+                             struct lq_map *names_in_use,
                              const struct lq_lint_finding *finding)
 {
     const struct lq_live_policy *const policy = finding->identity.forgettable;
     struct lq_arena *const lasting = found->diags->lasting;
 
     if (!policy || lq_policy_name_read(policy->name).entry ||
-        !lq_may_forget(vhost->all, policy->name)) {
+        !lq_may_forget(vhost->all, policy->name, names_in_use)) {
         return false;
     }
     if (!lq_map_get(&found->policy_set, policy->name)) {
@@ -222,6 +223,7 @@ enum lq_status lq_introduced_find(struct lq_introduced *found,
     const struct lq_map no_names = {.arena = arena};
     struct lq_finding_set present = {no_names, no_names};
     struct lq_finding_set reported = present;
+    struct lq_map names_in_use = no_names;
     struct lq_lint_report errors;
     enum lq_status status =
         found->only_deletes ? lint_deployed(request, vhost, &no_names, &errors)
@@ -248,7 +250,7 @@ enum lq_status lq_introduced_find(struct lq_introduced *found,
 
         lq_finding_set_add(&reported, at);
         report(found, at, is_known);
-        if (!is_known && note_forgettable(found, vhost, at)) {
+        if (!is_known && note_forgettable(found, vhost, &names_in_use, at)) {
             ++found->forgettable_count;
         }
     }

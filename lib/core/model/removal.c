@@ -34,25 +34,38 @@ const struct lq_removal *lq_queue_removal(const struct lq_topology *plan,
                      lq_name_entry(queue, plan->removals->by_name.arena));
 }
 
-bool lq_may_forget(const struct lq_topology *plan, const char *name)
+static void add_names_in_use(const struct lq_topology *plan, struct lq_map *set)
 {
     for (size_t i = 0; i < plan->queue_count; ++i) {
         const struct lq_queue *const at = &plan->queues[i];
 
-        if ((at->ownership != LQ_EXTERNAL && lq_str_equal(at->name, name)) ||
-            lq_str_equal_or_null(at->renamed_from, name)) {
-            return false;
+        if (at->ownership != LQ_EXTERNAL) {
+            lq_map_keep(set, at->name, plan);
+        }
+        if (at->renamed_from) {
+            lq_map_keep(set, at->renamed_from, plan);
         }
     }
     for (size_t i = 0; i < plan->exchange_count; ++i) {
-        const struct lq_exchange *const at = &plan->exchanges[i];
-
-        if (at->ownership != LQ_EXTERNAL && lq_str_equal(at->name, name)) {
-            return false;
+        if (plan->exchanges[i].ownership != LQ_EXTERNAL) {
+            lq_map_keep(set, plan->exchanges[i].name, plan);
         }
     }
-    return !lq_planned_policy(plan, name, false) &&
-           !lq_planned_policy(plan, name, true) &&
+    for (size_t i = 0; i < plan->policy_count; ++i) {
+        lq_map_keep(set, plan->policies[i].name, plan);
+    }
+    for (size_t i = 0; i < plan->operator_policy_count; ++i) {
+        lq_map_keep(set, plan->operator_policies[i].name, plan);
+    }
+}
+
+bool lq_may_forget(const struct lq_topology *plan, const char *name,
+                   struct lq_map *in_use)
+{
+    if (in_use->count == 0) {
+        add_names_in_use(plan, in_use);
+    }
+    return !lq_map_get(in_use, name) &&
            !lq_removal_of(plan, LQ_RETIRE, plan->vhost, name);
 }
 
