@@ -152,6 +152,7 @@ def mcp(bench: Bench) -> None:
     def server() -> Iterator[Server]:
         refill(shop)
         with Server(shop, "--rate=max") as running:
+            running.checks = ()  # the last release may lack a member
             running.call("list")  # its start is not part of a call
             yield running
 

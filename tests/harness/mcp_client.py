@@ -56,6 +56,8 @@ def environment_of(shop):
 class Server(broker.Process):
     """A running server, which ends with its `with` block."""
 
+    checks = (check_members, check_wording)  # of every result
+
     def __init__(self, shop, *options):
         environment = environment_of(shop)
         if not shop.managed:
@@ -85,8 +87,8 @@ class Server(broker.Process):
         result = answer["result"]["structuredContent"]
         assert json.loads(answer["result"]["content"][0]["text"]) == result
         assert answer["result"]["isError"] == ("error" in result)
-        check_members(result)
-        check_wording(result)
+        for check in self.checks:
+            check(result)
         return result
 
     def call(self, verb, refused=None, **arguments):
