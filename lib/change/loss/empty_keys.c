@@ -1,7 +1,6 @@
 #include "change/loss/empty_keys.h"
 
 #include "core/base/text.h"
-#include "core/model/arguments.h"
 #include "core/routing/router.h"
 #include "core/state/planned.h"
 

@@ -153,7 +153,7 @@ static void report(struct lq_introduced *found,
         return;
     }
     if (is_known || finding->identity.is_outside_files) {
-        if (++found->known_count <= SHOWN_MAX) {
+        if (++found->warned_count <= SHOWN_MAX) {
             lq_warning(found->diags, &finding->place, "%s %s%s; %s", code,
                        label, finding->text,
                        is_known ? "the broker has this error already"
@@ -284,9 +284,9 @@ bool lq_introduced_refuse(const struct lq_introduced *found)
     const bool is_few = names->count <= LQ_COUNT_OF(names->texts);
     const char *values = "";
 
-    if (found->known_count > SHOWN_MAX) {
+    if (found->warned_count > SHOWN_MAX) {
         lq_warning(found->diags, NULL, "not shown: %s of lint",
-                   lq_counted(arena, found->known_count - SHOWN_MAX,
+                   lq_counted(arena, found->warned_count - SHOWN_MAX,
                               "further warning"));
     }
     if (found->count == 0) {

@@ -21,7 +21,7 @@ struct lq_introduced {
     /* The run declares nothing, so what the broker lacks has no error. */
     bool only_deletes;
     size_t count;        /* of the errors that the run would introduce */
-    size_t known_count;  /* of those that only give a warning */
+    size_t warned_count; /* of those that only give a warning */
     struct lq_few names; /* "LQ003:QUEUE" for each of the former, for a shell */
     bool has_code[LQ_LINT_CODE_COUNT]; /* of the former */
     const char *advice;                /* that was printed last; or NULL */

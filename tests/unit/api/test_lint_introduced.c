@@ -235,7 +235,7 @@ static void check_row(void **state)
         lq_introduced_find(&found, &run->wanted.first, &before, &after), LQ_OK);
     run->diags.arena = &run->arena;
     lq_arena_free(&scratch);
-    assert_int_equal(found.known_count, row->known);
+    assert_int_equal(found.warned_count, row->known);
     assert_int_equal(lq_introduced_refuse(&found), row->ignore != NULL);
     if (row->ignore) {
         const char *const text =
