@@ -304,13 +304,42 @@ def a_limit_from_outside_the_files_stops_nothing(test, name):
     assert files["queues"][0]["name"] in test.vhost.topology().queues
 
 
-def a_limit_of_the_files_counts_in_a_tie(test, name):
+UNBOUNDED = jobs(limit=2**53).replace(ACCEPTS_BOUNDS, "").replace("1GiB", str(2**53))
+
+
+def an_entry_under_a_limit_from_outside_deploys(test):
+    their_operator_limit(test)
+    team = Team(test, text=OWNER + UNBOUNDED)
+    for cause in "the cause is outside your files", KNOWN:
+        result = team.run("apply")
+        assert re.search(f"warning: LQ001 .*a policy limits.*{cause}", result.stderr), result
+    api = f"http://{broker.HOST}:{broker.setting('API_PORT')}"
+    assert "error: LQ001" in team.run("lint", "--management-url", api, status=DRIFT).stdout
+    team.file.write_text(OWNER + "# lilyq:ignore LQ001 the queue stays short\n" + UNBOUNDED)
+    assert "LQ001" not in team.run("apply").stderr
+
+
+def a_policy_of_the_files_limits_an_entry(test, command, under_a_lower_limit):
+    if under_a_lower_limit:
+        their_operator_limit(test)
+    team = Team(test, text=OWNER + UNBOUNDED)
+    limits = write(team, {"policies": [policy("bounds", "^jobs$", max_length=5000)]})
+    arguments = [*command_line(command, "lilyq.ini"), limits]
+    assert refusal(team, arguments, "LQ001") == ["--ignore", "LQ001:jobs"]
+    write(team, UNBOUNDED + "queue_type = quorum\n")
+    assert "LQ001" not in team.run("apply", "--dry-run", *arguments[-2:], status=DRIFT).stderr
+
+
+def a_limit_of_the_files_counts_in_a_tie(test, name, kind):
     """The name of the other policy decides which winner lint tries first."""
     broker.api("PUT", f"policies/{test.vhost.name}/{name}", {
         "pattern": "^jobs$", "definition": {"max-length": 8000000, "overflow": "reject-publish"}})
     team = Team(test)
-    bounds = policy("bounds", "^jobs$", max_length=5000, overflow="reject-publish")
-    refusal(team, ["apply", write(team, retrying(policies=[{**bounds, "priority": 0}]))], "LQ001")
+    bounds = {**policy("bounds", "^jobs$", max_length=5000, overflow="reject-publish"),
+              "priority": 0}
+    files = {"definitions": [retrying(policies=[bounds])],
+             "entries": [UNBOUNDED, {"policies": [bounds]}]}[kind]
+    refusal(team, ["apply", *(write(team, each) for each in files)], "LQ001")
 
 
 def a_comment_lets_a_plain_queue_get_the_retries(test):
@@ -539,7 +568,10 @@ CASES = [
     (a_subscriber_deploys_once_the_other_team_has_its_own_exchange,),
     *((a_dead_letter_exchange_of_the_broker_is_no_error, command) for command in ("apply", "sync")),
     *((a_limit_from_outside_the_files_stops_nothing, name) for name in THEIR_LIMITS),
-    *((a_limit_of_the_files_counts_in_a_tie, name) for name in ("host", "theirs")),
+    (an_entry_under_a_limit_from_outside_deploys,),
+    *((a_policy_of_the_files_limits_an_entry, *row) for row in (("apply", True), ("sync", False))),
+    *((a_limit_of_the_files_counts_in_a_tie, name, kind)
+      for name in ("host", "theirs") for kind in ("definitions", "entries")),
     (a_comment_lets_a_plain_queue_get_the_retries,),
     *((a_member_of_the_file_accepts, command) for command in ("apply", "sync")),
     *((a_listed_queue_is_restored, kind) for kind in RESTORED),

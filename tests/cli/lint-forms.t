@@ -112,8 +112,10 @@ done
 
 entry orders 'routing_key = k' >classic.ini
 entry orders 'routing_key = k' 'queue_type = quorum' >quorum.ini
+sed 's/ ; lilyq.*//; s/9999999/9007199254740992/' classic.ini >unbounded.ini
 printf '%s\n' "$(<quorum.ini)" '[broker]' 'policies = yes' 'policy_priority = 5' >own.ini
 "$lilyq" plan -q -o definitions classic.ini | jq '.lilyq_ignore.LQ001 = "a test"' >classic.json
+"$lilyq" plan -q -o definitions unbounded.ini >unbounded.json
 "$lilyq" plan -q -o definitions quorum.ini >quorum.json
 "$lilyq" plan -q -o definitions --policies --broker-version 4.2 own.ini >own.json
 
@@ -169,7 +171,19 @@ LQ040 - own p({"delivery-limit": 3}) + {operator: true}
 - - classic p({"max-length": 5, overflow: "drop-head"})
 - - classic p({"dead-letter-exchange": "amq.fanout"})
 - - quorum p({"delivery-limit": 50, overflow: "reject-publish"})
+LQ001 LQ001 unbounded p({"max-length": 5})
+LQ001 LQ001 unbounded p({"max-length-bytes": 5000000}) + {operator: true}
+LQ001 LQ001 unbounded p({"queue-version": 2}), p({"max-length": 5})
+LQ001 LQ001 unbounded p({"max-length": 5}), p({"queue-version": 2})
+- - unbounded p({"max-length": 5}) + {pattern: "dlq|retry"}
+- - unbounded p({"max-length": 5}), p({"queue-version": 2}) + {priority: 1}
+- - quorum p({"max-length": 5})
 END
+
+policies 'p({"max-length": 5})'
+printf '%s\n' "$(<unbounded.ini)" 'topology_ownership = external' 'dead_letter_exchange = dead' \
+    'dead_letter_routing_key = k' >external.ini
+is "$(codes error external.ini p.json)" LQ001 'a policy bounds an external entry too'
 
 for order in . reverse; do
     policies 'p({"queue-version": 2}), p({"queue-version": 1}), p({expires: 9000})'

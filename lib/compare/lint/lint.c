@@ -84,25 +84,31 @@ static void note(struct lq_lint_guard *guard, enum lq_role role,
     }
 }
 
+struct lq_queue_facts lq_lint_facts(struct lq_lint_run *run,
+                                    const struct lq_queue *queue)
+{
+    const struct lq_live *const live = run->settings->live;
+
+    if (live && !run->policies.live) {
+        lq_arena_note(run->arena,
+                      lq_policies_init(&run->policies, live, run->arena));
+    }
+    return lq_facts_of_planned(
+        queue, live && !run->arena->failed ? &run->policies : NULL);
+}
+
 /* Finds what policies do for each entry. */
 static void find_guards(struct lq_lint_run *run)
 {
     const struct lq_topology *const topology = run->topology;
-    const struct lq_live *const live = run->settings->live;
     struct lq_lint_guard *const guards =
         lq_alloc_array(run->arena, topology->logical_count, sizeof(*guards));
-    struct lq_policies policies;
 
-    if (live) {
-        lq_arena_note(run->arena,
-                      lq_policies_init(&policies, live, run->arena));
-    }
     for (size_t i = 0; i < topology->queue_count && !run->arena->failed; ++i) {
         const struct lq_queue *const queue = &topology->queues[i];
 
         if (lq_lint_is_quorum(queue->logical)) {
-            struct lq_queue_facts facts =
-                lq_facts_of_planned(queue, live ? &policies : NULL);
+            struct lq_queue_facts facts = lq_lint_facts(run, queue);
 
             facts.broker = run->settings->version;
             facts.target = LQ_TARGET_QUORUM;

@@ -177,8 +177,9 @@ struct lq_lint_settings {
     /* [broker] and the environments, which remarks may be about; or NULL */
     const struct lq_broker_settings *broker;
     struct lq_array shared_keys; /* struct lq_shared_key, on a broker */
-    const struct lq_live *live; /* a broker, or all files; or NULL */
-    const struct lq_diff *diff; /* its diff, by entry; or NULL */
+    const struct lq_topology *files; /* entries and definitions; or NULL */
+    const struct lq_live *live;      /* a broker, or all files; or NULL */
+    const struct lq_diff *diff;      /* its diff, by entry; or NULL */
     const bool *chosen; /* for each entry whether to report what is about it;
                            NULL: report everything */
     bool only_errors;   /* finds no warnings and no notes */

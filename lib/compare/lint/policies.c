@@ -85,6 +85,32 @@ static void report_effect(struct lq_lint_run *run, const struct effect *effect)
     }
 }
 
+/* Reports a policy that bounds a classic main queue whose entry does not. */
+static void check_bound(struct lq_lint_run *run, const struct lq_queue *queue)
+{
+    const struct lq_logical *const logical = queue->logical;
+
+    if (queue->role != LQ_ROLE_MAIN || logical->bucket_count == 0) {
+        return;
+    }
+    if (lq_lint_is_quorum(logical) || lq_lint_refuses_retries(logical)) {
+        return;
+    }
+    const struct lq_queue_facts facts = lq_lint_facts(run, queue);
+
+    if (!lq_lint_length_limit(&facts)) {
+        return;
+    }
+    run->identity.is_outside_files =
+        lq_lint_is_limited_by_others(run->settings->files, &facts.in_force);
+    run->advice = "use queue_type = quorum, or remove that limit";
+    /* without a name, all winners of a tie give the same finding */
+    lq_lint_found(run, LQ_LINT_LOSS_FULL_MAIN, logical, LQ_QUEUE_TYPE,
+                  "a policy limits the length of the classic main queue: a "
+                  "message whose delay ends while that queue is full is lost");
+    run->advice = NULL;
+}
+
 void lq_lint_policies(struct lq_lint_run *run)
 {
     const struct lq_diff *const diff = run->settings->diff;
@@ -118,6 +144,9 @@ void lq_lint_policies(struct lq_lint_run *run)
         report_effect(run, &effects[i]);
     }
     run->member = NULL;
+    for (size_t i = 0; i < run->topology->queue_count; ++i) {
+        check_bound(run, &run->topology->queues[i]);
+    }
 }
 
 /* Policies that match queues of the wrong type. */

@@ -15,6 +15,7 @@ struct lq_lint_run {
     struct lq_arena *arena;
     struct lq_array findings;           /* struct lq_lint_finding */
     const struct lq_lint_guard *guards; /* one for each entry; NULL: unknown */
+    struct lq_policies policies;        /* see lq_lint_facts() */
     const char *member; /* of the findings that are added; or NULL */
     const char *advice; /* of those findings; NULL: that of the rule */
     /* The severity of the findings that are added; NULL: that of their rule. */
@@ -51,6 +52,20 @@ void lq_lint_found(struct lq_lint_run *run, enum lq_lint_code code,
 void lq_lint_found_at(struct lq_lint_run *run, enum lq_lint_code code,
                       const struct lq_place *place, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+
+/* The facts of a planned queue under the policies of `live` in the settings. */
+struct lq_queue_facts lq_lint_facts(struct lq_lint_run *run,
+                                    const struct lq_queue *queue);
+
+/* The argument of a length limit that is in force and reachable, or NULL. */
+const char *lq_lint_length_limit(const struct lq_queue_facts *facts);
+
+/*
+ * Whether no policy of the files limits the length of a queue. Their limit
+ * counts also where a lower one overrides it. False if `files` is NULL.
+ */
+bool lq_lint_is_limited_by_others(const struct lq_topology *files,
+                                  const struct lq_in_force *in_force);
 
 /* What policies do for the entry, as far as known. */
 const struct lq_lint_guard *lq_lint_guard(const struct lq_lint_run *run,

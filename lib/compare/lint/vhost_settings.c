@@ -46,11 +46,10 @@ static bool is_reachable(int64_t limit)
     return limit >= 0 && limit < LQ_UNREACHABLE_BOUND;
 }
 
-/* The argument of a length limit that is in force, or NULL. */
-static const char *length_limit(const struct lq_queue_node *node)
+const char *lq_lint_length_limit(const struct lq_queue_facts *facts)
 {
     for (size_t i = 0; i < LQ_COUNT_OF(length_limits); ++i) {
-        if (is_reachable(lq_queue_number(node, length_limits[i]))) {
+        if (is_reachable(lq_setting_of(facts, length_limits[i]).number)) {
             return length_limits[i];
         }
     }
@@ -59,7 +58,7 @@ static const char *length_limit(const struct lq_queue_node *node)
 
 const char *lq_vhost_drops_head(const struct lq_queue_node *node)
 {
-    const char *const limit = length_limit(node);
+    const char *const limit = lq_lint_length_limit(&node->facts);
 
     return limit && lq_limits_of(&node->facts).drops_head ? limit : NULL;
 }
@@ -226,7 +225,8 @@ static void check_misread_values(struct lq_vhost_lint *lint,
             lq_vhost_setting(lint, node, "x-delivery-limit"));
     }
     if (is_set_to(node, "x-overflow", "reject-publish-dlx") &&
-        length_limit(node) && !is_forgotten(lint, node, "x-overflow")) {
+        lq_lint_length_limit(&node->facts) &&
+        !is_forgotten(lint, node, "x-overflow")) {
         struct lq_lint_identity identity = {0};
 
         /* a policy that overrides the queue's own overflow is drift anyway */
@@ -336,7 +336,8 @@ static void check_overflow(struct lq_vhost_lint *lint,
         lq_str_equal_or_null(lq_live_text(node->queue, "x-overflow"),
                              "reject-publish") &&
         !is_set_to(under, "x-overflow", "reject-publish") &&
-        length_limit(under) && !is_forgotten(lint, under, "x-overflow")) {
+        lq_lint_length_limit(&under->facts) &&
+        !is_forgotten(lint, under, "x-overflow")) {
         lq_vhost_report(lint, node, LQ_LINT_OVERFLOW_POLICY,
                         "%s overrides reject-publish: when full, the queue "
                         "still confirms what is published, and drops its "
@@ -531,33 +532,30 @@ static bool has_limit(const struct lq_live_arguments *table)
 }
 
 /* Whether a policy, which may be NULL, has a limit and is in the files. */
-static bool has_planned_limit(const struct lq_vhost_lint *lint,
+static bool has_planned_limit(const struct lq_topology *files,
                               const struct lq_live_policy *policy,
                               bool of_operator)
 {
     return policy && has_limit(&policy->definition) &&
-           lq_planned_policy(lint->input, policy->name, of_operator);
+           lq_planned_policy(files, policy->name, of_operator);
 }
 
-/*
- * Whether all limits of a queue are known to come from outside the files. A
- * limit of the files counts also where a lower one overrides it.
- */
+bool lq_lint_is_limited_by_others(const struct lq_topology *files,
+                                  const struct lq_in_force *in_force)
+{
+    return files && !has_planned_limit(files, in_force->policy.policy, false) &&
+           !has_planned_limit(files, in_force->operator_policy.policy, true);
+}
+
+/* Whether the files limit a queue neither by a policy nor by its arguments. */
 static bool is_limited_by_others(const struct lq_vhost_lint *lint,
                                  const struct lq_queue_node *node)
 {
-    const struct lq_in_force *const in_force = &node->facts.in_force;
-
-    /* a limit that the files take over from the broker is no new error */
-    if (!lint->input || lint->is_before_run) {
+    if (!lq_lint_is_limited_by_others(lint->input, &node->facts.in_force)) {
         return false;
     }
-    if (lint->planned[node - lint->graph->nodes] &&
-        has_limit(&node->queue->arguments)) {
-        return false;
-    }
-    return !has_planned_limit(lint, in_force->policy.policy, false) &&
-           !has_planned_limit(lint, in_force->operator_policy.policy, true);
+    return !lint->planned[node - lint->graph->nodes] ||
+           !has_limit(&node->queue->arguments);
 }
 
 /* `limit` is the argument at which `target` refuses the dead letters. */
@@ -595,7 +593,7 @@ static void check_full_target(struct lq_vhost_lint *lint,
     }
     for (const struct lq_queue_edge *edge = node->out; edge;
          edge = edge->next_out) {
-        const char *const limit = length_limit(edge->to);
+        const char *const limit = lq_lint_length_limit(&edge->to->facts);
 
         if (edge->certain && limit && lq_queue_is(edge->to, "classic") &&
             is_set_to(edge->to, "x-overflow", "reject-publish")) {

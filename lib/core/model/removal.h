@@ -54,8 +54,8 @@ const struct lq_removal *lq_queue_removal(const struct lq_topology *plan,
 
 /*
  * Whether the files of a plan may forget a name: they neither declare, rename
- * nor retire anything of that name. The first call for a plan fills `in_use`, an
- * empty map with an arena, so that later calls take constant time.
+ * nor retire anything of that name. The first call for a plan fills `in_use`,
+ * an empty map with an arena, so that later calls take constant time.
  */
 bool lq_may_forget(const struct lq_topology *plan, const char *name,
                    struct lq_map *in_use);
