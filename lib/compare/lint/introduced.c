@@ -3,6 +3,7 @@
 #include "compare/lint/deployed.h"
 #include "compare/lint/identity.h"
 #include "compare/lint/input.h"
+#include "core/base/scratch.h"
 #include "core/base/shell.h"
 #include "core/model/names.h"
 #include "core/model/removal.h"
@@ -233,8 +234,13 @@ enum lq_status lq_introduced_find(struct lq_introduced *found,
         return status;
     }
     if (after != before) {
+        struct lq_arena scratch = lq_scratch_of(arena);
+
         present.new_names = after ? lq_live_new_names(after, arena) : no_names;
+        found->diags->arena = &scratch; /* a third lint may follow */
         status = find_present(found, vhost, before, &present);
+        found->diags->arena = arena;
+        lq_arena_free(&scratch);
     }
     if (status == LQ_OK && !after) {
         status = add_errors_of_queues(found, vhost, before, &present);
