@@ -346,9 +346,12 @@ def changed_key(bench: Bench) -> None:
         lilyq(f"apply {options} deployed.ini")
         in_sync, *jobs = bench.measure(
             size(3), baseline("diff in sync", command(f"diff {options} deployed.ini")),
-            *(Job(name, command(f"sync --dry-run {options} {file}", statuses=(3,)))
-              for name, file in (("dry sync, one changed key", "changed.ini"),
-                                 ("dry sync, two keys that move", "swapped.ini"))))
+            *(Job(name, command(f"sync --dry-run {options} {words}", statuses=(3,)))
+              for name, words in (
+                  ("dry sync, one changed key", "changed.ini"),
+                  # without the 10 s in which sync listens to the former key
+                  ("dry sync, one changed key, no publishers", "--publishers-stopped changed.ini"),
+                  ("dry sync, two keys that move", "swapped.ini"))))
         for job in jobs:
             peak, base = (max(each.mib for each in it.samples) for it in (job, in_sync))
             bench.limit(f"{job.name} / {in_sync.name}, memory", peak / base, 4)
